@@ -4,22 +4,29 @@ package statefulset
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/container/kube"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/sys/duration"
 )
 
-// list returns the members in ZOO_SERVERS of the pods' template, or nil if the StatefulSet asks for none. The number
+// list returns the members in ZOO_SERVERS of the pods' template, or nil if it is unknown or there are no pods. The number
 // of replicas does not count otherwise, so "kubectl scale" changes no member.
 func (s *statefulSet) list() *quorum.Config {
 	if s.Spec.Replicas == 0 {
 		return nil
 	}
+	return s.templateList()
+}
+
+// templateList returns nil if the template does not show the list, as with valueFrom or envFrom.
+func (s *statefulSet) templateList() *quorum.Config {
 	for _, container := range s.Spec.Template.Spec.Containers {
 		var servers string
 		for _, variable := range container.Env {
@@ -66,14 +73,14 @@ func (s *statefulSet) surplus(members *quorum.Config) (ids []int64) {
 // once the list has been reached, so it does not undo an operator's keep-members.
 func (c *Controller) moveMembers(ctx context.Context, set *statefulSet, health ensemble.Health) error {
 	list, members := set.list(), health.Membership
-	if list == nil || members == nil || c.reached == set.Metadata.Generation {
+	if list == nil || members == nil || c.reached == set.Metadata.version() {
 		return nil
 	}
 	surplus := set.surplus(members)
 	keep := slices.DeleteFunc(append(members.Voters(), members.Observers()...), func(id int64) bool { return slices.Contains(surplus, id) })
 	missing := slices.DeleteFunc(list.Voters(), func(id int64) bool { return slices.Contains(keep, id) })
 	if len(surplus)+len(missing) == 0 {
-		c.reached = set.Metadata.Generation
+		c.reached = set.Metadata.version()
 		return nil
 	}
 	if health.Leader != health.Sid {
@@ -89,15 +96,35 @@ func (c *Controller) moveMembers(ctx context.Context, set *statefulSet, health e
 	return err
 }
 
+func canShrink(members *quorum.Config) bool { return members != nil && len(members.Voters()) > 1 }
+
+// warnOfUnreadableList warns once for each version of a StatefulSet whose shrink the servers would miss.
+func (c *Controller) warnOfUnreadableList(set *statefulSet, members *quorum.Config) {
+	if set.templateList() != nil || !canShrink(members) || c.unreadable == set.Metadata.version() {
+		return
+	}
+	c.unreadable = set.Metadata.version()
+	c.Log.Warn("the servers cannot read ZOO_SERVERS in their StatefulSet, so a shrink can leave no quorum. "+
+		"Give the server lines as the variable's value, without valueFrom or envFrom, "+
+		`or run "paddock admin keep-members" before a shrink`, "statefulset", c.Name)
+}
+
 // AwaitShrink holds up a server's stop while voters are about to lose their pods. Kubernetes stops all those pods at
 // once, and one that stays with them. Their removal needs a quorum of the old members, which would then be gone for good.
 // Run must go on meanwhile.
 func (c *Controller) AwaitShrink() {
+	if !canShrink(c.Server.Health().Membership) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
-	asking, stopAsking := context.WithTimeout(ctx, pollEvery) // an ordinary stop must not wait long for the API server
-	defer stopAsking()
-	set, _ := c.read(asking) // Run reports the error
+	set, err := c.read(ctx)
+	for errors.Is(err, kube.ErrNoAnswer) && ctx.Err() == nil { // no answer does not mean that no pod goes
+		set, err = c.read(ctx)
+	}
+	if err != nil {
+		c.Log.Warn("the server stops without knowing whether its StatefulSet shrinks", "err", err)
+	}
 	if set == nil {
 		return
 	}

@@ -11,6 +11,15 @@ type metadata struct {
 	DeletionTimestamp string
 }
 
+// A version identifies one state of an object's spec. The generation alone does not: it begins at 1 again
+// when the object is replaced, as after "kubectl delete --cascade=orphan".
+type version struct {
+	uid        string
+	generation int64
+}
+
+func (m metadata) version() version { return version{m.UID, m.Generation} }
+
 type statefulSet struct {
 	Metadata metadata
 	Spec     struct {

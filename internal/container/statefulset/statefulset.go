@@ -50,9 +50,10 @@ type Controller struct {
 	Log    *slog.Logger
 
 	// Run owns these.
-	reached  int64     // the last generation of the StatefulSet whose list has been the membership
-	servedAt time.Time // or when Run began
-	warned   string    // the subject of the last warning, while its cause lasts
+	reached    version   // the last one of the StatefulSet whose list has been the membership
+	unreadable version   // the last one whose list could not be read
+	servedAt   time.Time // or when Run began
+	warned     string    // the subject of the last warning, while its cause lasts
 }
 
 // Run works until ctx ends.
@@ -84,6 +85,9 @@ func (c *Controller) step(ctx context.Context) (subject string, err error) {
 	}
 	leaderless := time.Since(c.servedAt)
 	set, err := c.read(ctx)
+	if set != nil {
+		c.warnOfUnreadableList(set, health.Membership)
+	}
 	switch {
 	case set == nil && leaderless >= adviseAfter:
 		return noLeader, fmt.Errorf("if other pods of %s fail with an outdated template, Kubernetes waits for this one: "+

@@ -19,13 +19,14 @@ import (
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/container/kube"
 	"paddock/internal/server/ensemble"
+	"paddock/internal/sys/duration"
 )
 
 // cluster plays the API server, the server of the pod zk-2, and its log.
 type cluster struct {
 	mu      sync.Mutex
 	objects map[string]string // JSON by name
-	silent  bool              // the API server does not answer
+	busyTo  time.Time         // until then the API server does not answer
 	health  ensemble.Health
 	refuses bool // the leader cannot change the members
 	deleted []string
@@ -45,9 +46,9 @@ func (c *cluster) Write(line []byte) (int, error) {
 }
 
 func (c *cluster) Do(ctx context.Context, method string, _ kube.Resource, name string, _, answer any) error {
-	if c.silent {
-		<-ctx.Done()
-		return ctx.Err()
+	if time.Now().Before(c.busyTo) {
+		duration.Sleep(ctx, time.Second)
+		return kube.ErrNoAnswer
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -170,20 +171,22 @@ func TestOperatorsChangeStaysUntilTheNextGeneration(t *testing.T) {
 func TestStopWaitsForAShrink(t *testing.T) {
 	const later = 3*time.Second + 50*time.Millisecond
 	for name, c := range map[string]struct {
-		size   int
-		silent bool
-		then   ensemble.Health
-		want   time.Duration
+		size int
+		busy time.Duration
+		then ensemble.Health
+		want time.Duration
 	}{
-		"an ordinary stop":    {3, false, serving(3, servers(1, 3)), 0},
-		"a silent API server": {1, true, serving(3, servers(1, 3)), pollEvery},
-		"the removal":         {1, false, serving(1, servers(1, 1)), 3100 * time.Millisecond},
-		"no removal":          {1, false, serving(3, servers(1, 3)), stopTime},
-		"no new leader":       {1, false, serving(3, servers(1, 1)), stopTime},
+		"an ordinary stop":          {3, 0, serving(3, servers(1, 3)), 0},
+		"a silent API server":       {3, time.Hour, serving(3, servers(1, 3)), stopTime},
+		"a late answer":             {3, 7 * time.Second, serving(3, servers(1, 3)), 7 * time.Second},
+		"a late answer of a shrink": {1, 2 * time.Second, serving(1, servers(1, 1)), 3100 * time.Millisecond},
+		"the removal":               {1, 0, serving(1, servers(1, 1)), 3100 * time.Millisecond},
+		"no removal":                {1, 0, serving(3, servers(1, 3)), stopTime},
+		"no new leader":             {1, 0, serving(3, servers(1, 1)), stopTime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := &cluster{health: serving(3, servers(1, 3)), refuses: true, silent: c.silent,
+				k := &cluster{health: serving(3, servers(1, 3)), refuses: true, busyTo: time.Now().Add(c.busy),
 					objects: map[string]string{"zk": setOf(1, c.size, servers(1, c.size))}}
 				defer time.AfterFunc(later, func() { k.change(func() { k.health = c.then }) }).Stop()
 				began := time.Now()
@@ -194,6 +197,73 @@ func TestStopWaitsForAShrink(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStopDoesNotRepeatANeedlessQuestion(t *testing.T) {
+	for name, c := range map[string]struct {
+		voters int
+		busy   time.Duration
+	}{
+		"the StatefulSet is deleted": {3, 0},
+		"there is only one voter":    {1, time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				k := &cluster{health: serving(1, servers(1, c.voters)), busyTo: began.Add(c.busy)}
+				k.start(t, k).AwaitShrink()
+				if took := time.Since(began); took != 0 {
+					t.Errorf("the stop has waited for %v", took)
+				}
+			})
+		})
+	}
+}
+
+func TestUnreadableListIsWarnedOfAtTheStart(t *testing.T) {
+	value := fmt.Sprintf(`"value": %q`, servers(1, 3))
+	for name, c := range map[string]struct {
+		from, to string // an edit of the StatefulSet
+		voters   int
+		want     int
+	}{
+		"a value":          {"", "", 3, 0},
+		"no pods":          {`"replicas": 3`, `"replicas": 0`, 3, 0},
+		"valueFrom":        {value, `"valueFrom": {"configMapKeyRef": {"name": "settings", "key": "list"}}`, 3, 1},
+		"envFrom":          {`"env"`, `"envFrom"`, 3, 1},
+		"another variable": {value, `"value": "$(LIST)"`, 3, 1},
+		"a single server":  {`"env"`, `"envFrom"`, 1, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				k := &cluster{health: ensemble.Health{Membership: parse(servers(1, c.voters))},
+					objects: map[string]string{"zk": strings.Replace(setOf(1, 3, servers(1, 3)), c.from, c.to, 1)}}
+				k.start(t, k)
+				for _, wait := range []time.Duration{0, time.Hour} {
+					pass(wait)
+					k.change(func() {
+						if got := strings.Count(k.log.String(), "cannot read ZOO_SERVERS"); got != c.want {
+							t.Errorf("%d warnings after %v, want %d", got, wait, c.want)
+						}
+					})
+				}
+			})
+		})
+	}
+}
+
+func TestReplacedStatefulSetIsFollowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := &cluster{health: serving(3, servers(1, 5)), objects: map[string]string{"zk": setOf(1, 5, servers(1, 5))}}
+		k.start(t, k)
+		pass(time.Second)
+		replacement := strings.Replace(setOf(1, 3, servers(1, 3)), `"name": "zk"`, `"name": "zk", "uid": "second"`, 1)
+		k.change(func() { k.objects["zk"] = replacement })
+		pass(time.Minute)
+		if got := k.Health().Membership.Roles(); got != "[1 2 3] []" {
+			t.Errorf("the members are %s", got)
+		}
+	})
 }
 
 func TestFailedPodsAreReplaced(t *testing.T) {
