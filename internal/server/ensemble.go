@@ -88,7 +88,12 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 	if cfg.ReadOnlyMode {
 		opt.ReadOnlyAfter = max(2*time.Second, cfg.TickTime)
 	}
-	ports := s.peerPorts(&s.credentials.Members)
+	members := &s.credentials.Members
+	ports := s.peerPorts(members)
+	if s.net == nil || opts.Resolver != nil {
+		members.Names.Source = opts.Resolver
+		ports.Names = &members.Names
+	}
 	opt.Links.Options, opt.Ballots.Options = ports, ports
 	s.driver, err = ensemble.Start(context.Background(), opt)
 	return err

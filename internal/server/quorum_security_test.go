@@ -17,6 +17,7 @@ import (
 	"paddock/internal/config/seclibs"
 	"paddock/internal/security/jaas"
 	"paddock/internal/server"
+	"paddock/internal/sys/hostnames"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/kdctest"
 	"paddock/internal/test/servertest"
@@ -62,7 +63,7 @@ type idleLogin struct {
 func (l *idleLogin) Start() { l.starts++ }
 func (l *idleLogin) Close() { l.closes++ }
 
-func (l *idleLogin) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (credentials.MemberLogin, error) {
+func (l *idleLogin) LoginAsMember(*config.Config, jaas.Entry, hostnames.Resolver, *slog.Logger) (credentials.MemberLogin, error) {
 	l.loads++
 	return l, nil
 }

@@ -27,6 +27,7 @@ import (
 	"paddock/internal/server/ensemble"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/hostnames"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
 )
@@ -63,6 +64,7 @@ type Options struct {
 
 	// These are for a server inside a test.
 	Net          Network              // nil: the operating system's
+	Resolver     hostnames.Resolver   // of the members' names; nil: the system's, or Net gets the names
 	ConfigFS     vfs.FS               // where a reconfig rewrites zoo.cfg; nil: FS
 	ClockOffset  func() time.Duration // added to the time of transactions; may be nil
 	TreeOnHeap   bool                 // see tree.NewOnHeap

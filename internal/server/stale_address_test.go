@@ -3,8 +3,13 @@
 package server_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"paddock/internal/test/certtest"
+	"paddock/internal/test/testdns"
 )
 
 // All servers listen at 127.0.0.1, where their calls come from too. One line has an earlier address.
@@ -23,6 +28,42 @@ func TestServerWithAStaleAddressIsReached(t *testing.T) {
 			c.Leader()
 			c.create(c.connect(1), "/reached")
 			c.has(3, "/reached")
+		})
+	}
+}
+
+// nameMembers gives the server lines the hosts zk1.example and so on, and returns their zone.
+func (c *cluster) nameMembers() *testdns.Zone {
+	zone := new(testdns.Zone)
+	for i, s := range c.Servers {
+		name := fmt.Sprintf("zk%d.example", i+1)
+		zone.Set(name, "127.0.0.1")
+		c.Members[i] = strings.Replace(c.Members[i], "127.0.0.1", name, 1)
+		s.Hooks.Resolver = zone
+	}
+	return zone
+}
+
+func TestFailoverNeedsNoNameServer(t *testing.T) {
+	ca := certtest.NewCA(t)
+	withNames := ca.Issue("peer", certtest.Hosts("zk1.example", "zk2.example", "zk3.example"))
+	for name, settings := range map[string]string{
+		"plain":                                 "",
+		"TLS with a reverse lookup of the peer": tlsRequired + peerStores(ca, withNames),
+	} {
+		runToday(t, name, func(t *testing.T) {
+			c := newCluster(t, "ppp", settings)
+			zone := c.nameMembers()
+			c.Start()
+			leader := c.Leader()
+			zone.SetDelay(testdns.Timeout)
+			time.Sleep(time.Minute)
+			began := time.Now()
+			c.Kill(leader)
+			c.create(c.connect(c.Leader()), "/after")
+			if took := time.Since(began); took > time.Second {
+				t.Errorf("the failover took %v", took)
+			}
 		})
 	}
 }

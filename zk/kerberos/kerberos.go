@@ -71,7 +71,7 @@ func (l *Login) Mechanism() zk.Mechanism {
 			return nil, err
 		}
 		if l.canonicalize {
-			host = kerberos.CanonicalHost(ctx, host)
+			host = kerberos.CanonicalHost(ctx, net.DefaultResolver, host)
 		}
 		return l.tickets.Client(ctx, kerberos.ReplaceHost(l.service, host)), nil
 	}

@@ -14,6 +14,7 @@ import (
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/security/jaas"
 	"paddock/internal/security/sasl"
+	"paddock/internal/sys/hostnames"
 )
 
 // Members holds TLS and SASL between servers.
@@ -24,6 +25,9 @@ type Members struct {
 	SASL  peernet.SASL
 	Certs Certs       // nil without TLS
 	Login MemberLogin // nil without Kerberos
+
+	// Names serves the ports and the checks of names in TLS and Kerberos, so that a failover needs no name server.
+	Names hostnames.Cache
 }
 
 // LoadMembers loads what Load leaves out for a single server. The caller closes the result.
@@ -71,7 +75,11 @@ func (q *Members) loadTLS(cfg *config.Config, log *slog.Logger) (err error) {
 	if !set.TLS && !set.PortUnification {
 		return nil
 	}
-	if q.Certs, err = q.security.LoadCerts(cfg.QuorumTLS, log); err != nil {
+	settings := cfg.QuorumTLS
+	settings.Resolver = &q.Names
+	q.Names.Reverse = settings.HostnameVerification && settings.AllowReverseDNSLookup
+	q.Certs, err = q.security.LoadCerts(settings, log)
+	if err != nil {
 		return err
 	}
 	q.TLS = peernet.TLS{Server: q.Certs.Server(), Required: !set.PortUnification, DetectWithin: cfg.QuorumTLS.DetectionTimeout}
@@ -104,6 +112,7 @@ func (q *Members) loadSASL(cfg *config.Config, log *slog.Logger) error {
 	if err := q.loadLearner(cfg, file, log); err != nil {
 		return fmt.Errorf("%s: section %s: %w", cfg.SASL.JAASFile, set.LearnerSection, err)
 	}
+	q.Names.Reverse = q.Names.Reverse || cfg.SASL.CanonicalizeHostNames
 	q.SASL.Required, q.SASL.MaxDelay = set.ServerRequiresSASL, cfg.AuthFailureMaxDelay
 	if !set.LearnerRequiresSASL {
 		q.SASL.Client = nil // loaded all the same, so that a mistake shows in the first step of a switch
@@ -115,7 +124,7 @@ func (q *Members) loadSASL(cfg *config.Config, log *slog.Logger) error {
 func (q *Members) loadServer(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	section := cfg.Ensemble.Security.ServerSection
 	if entry, ok := file.Kerberos(section); ok {
-		q.SASL.Server, err = q.security.AcceptMembers(cfg, entry, log)
+		q.SASL.Server, err = q.security.AcceptMembers(cfg, entry, &q.Names, log)
 		return err
 	}
 	users := file.Users(section)
@@ -132,7 +141,7 @@ func (q *Members) loadServer(cfg *config.Config, file jaas.File, log *slog.Logge
 func (q *Members) loadLearner(cfg *config.Config, file jaas.File, log *slog.Logger) (err error) {
 	set := cfg.Ensemble.Security
 	if entry, ok := file.Kerberos(set.LearnerSection); ok {
-		if q.Login, err = q.security.LoginAsMember(cfg, entry, log); err == nil {
+		if q.Login, err = q.security.LoginAsMember(cfg, entry, &q.Names, log); err == nil {
 			q.SASL.Client = q.Login.Client
 		}
 		return err

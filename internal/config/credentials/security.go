@@ -15,6 +15,7 @@ import (
 	"paddock/internal/security/jaas"
 	"paddock/internal/security/sasl"
 	"paddock/internal/security/tlsconf"
+	"paddock/internal/sys/hostnames"
 )
 
 // Security has the parts of TLS and SASL that need other modules. Package seclibs implements
@@ -27,8 +28,8 @@ type Security interface {
 
 	// These set up Kerberos from an entry of the JAAS file.
 	AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func() sasl.Server, error)
-	AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error)
-	LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error)
+	AcceptMembers(*config.Config, jaas.Entry, hostnames.Resolver, *slog.Logger) (MemberAcceptor, error)
+	LoginAsMember(*config.Config, jaas.Entry, hostnames.Resolver, *slog.Logger) (MemberLogin, error)
 }
 
 // Certs is a loaded key store and trust store. See certs.Source.
@@ -67,10 +68,10 @@ func (NoSecurity) AcceptClients(*config.Config, jaas.Entry, *slog.Logger) (func(
 	return nil, errNoSecurity
 }
 
-func (NoSecurity) AcceptMembers(*config.Config, jaas.Entry, *slog.Logger) (MemberAcceptor, error) {
+func (NoSecurity) AcceptMembers(*config.Config, jaas.Entry, hostnames.Resolver, *slog.Logger) (MemberAcceptor, error) {
 	return nil, errNoSecurity
 }
 
-func (NoSecurity) LoginAsMember(*config.Config, jaas.Entry, *slog.Logger) (MemberLogin, error) {
+func (NoSecurity) LoginAsMember(*config.Config, jaas.Entry, hostnames.Resolver, *slog.Logger) (MemberLogin, error) {
 	return nil, errNoSecurity
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ import (
 	"paddock/internal/security/kerberos"
 	"paddock/internal/security/sasl"
 	"paddock/internal/security/tlsconf"
+	"paddock/internal/sys/hostnames"
 )
 
 // Libraries implements credentials.Security.
@@ -48,33 +50,37 @@ func (Libraries) AcceptClients(cfg *config.Config, entry jaas.Entry, log *slog.L
 	return func() sasl.Server { return acceptor.Server() }, nil
 }
 
-func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (credentials.MemberAcceptor, error) {
+func (Libraries) AcceptMembers(cfg *config.Config, entry jaas.Entry, names hostnames.Resolver,
+	log *slog.Logger) (credentials.MemberAcceptor, error) {
 	acceptor, err := kerberos.NewAcceptor(entry, memberKerberos(cfg), log)
 	if err != nil {
 		return nil, err
 	}
 	return func(ctx context.Context, hosts func() []string) sasl.Server {
 		return membersOnly{acceptor.Server(), func(host string) bool {
-			return slices.ContainsFunc(hosts(), func(h string) bool { return strings.EqualFold(principalHost(ctx, cfg, h), host) })
+			return slices.ContainsFunc(hosts(), func(h string) bool { return strings.EqualFold(principalHost(ctx, cfg, names, h), host) })
 		}}
 	}, nil
 }
 
-func (Libraries) LoginAsMember(cfg *config.Config, entry jaas.Entry, log *slog.Logger) (credentials.MemberLogin, error) {
+func (Libraries) LoginAsMember(cfg *config.Config, entry jaas.Entry, names hostnames.Resolver,
+	log *slog.Logger) (credentials.MemberLogin, error) {
 	login, err := kerberos.LoadLogin(entry, memberKerberos(cfg), log)
 	if err != nil {
 		return nil, err
 	}
-	return memberLogin{login, cfg}, nil
+	return memberLogin{login, cfg, names}, nil
 }
 
 type memberLogin struct {
 	*kerberos.Login
-	cfg *config.Config
+	cfg   *config.Config
+	names hostnames.Resolver
 }
 
 func (m memberLogin) Client(ctx context.Context, host string) sasl.Client {
-	return m.Login.Client(ctx, kerberos.ReplaceHost(m.cfg.Ensemble.Security.ServicePrincipal, principalHost(ctx, m.cfg, host)))
+	host = principalHost(ctx, m.cfg, m.names, host)
+	return m.Login.Client(ctx, kerberos.ReplaceHost(m.cfg.Ensemble.Security.ServicePrincipal, host))
 }
 
 func kerberosConfig(cfg *config.Config) kerberos.Config {
@@ -85,15 +91,15 @@ func kerberosConfig(cfg *config.Config) kerberos.Config {
 func memberKerberos(cfg *config.Config) kerberos.Config {
 	k := kerberosConfig(cfg)
 	if own, ok := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID); ok && own.Reach() != quorum.Nowhere {
-		k.Host = principalHost(context.Background(), cfg, peernet.ServiceHost(own))
+		k.Host = principalHost(context.Background(), cfg, net.DefaultResolver, peernet.ServiceHost(own))
 	}
 	return k
 }
 
 // principalHost returns the name that the host of a server line has in a principal.
-func principalHost(ctx context.Context, cfg *config.Config, host string) string {
+func principalHost(ctx context.Context, cfg *config.Config, names hostnames.Resolver, host string) string {
 	if cfg.SASL.CanonicalizeHostNames {
-		return kerberos.CanonicalHost(ctx, host)
+		return kerberos.CanonicalHost(ctx, names, host)
 	}
 	return host
 }

@@ -24,10 +24,11 @@ type BallotOptions struct {
 	Options
 	Sid int64
 
-	// Token is this server's. The sender of a message must put it into the body, and TokenOf, if
-	// not nil, returns the token in a body that was received, or 0.
-	Token   Token
-	TokenOf func(body []byte) Token
+	// Token is this server's. Sign, if not nil, returns a copy of a message that names the caller.
+	// CallerOf, if not nil, reads that from a message that was received, or returns the zero value.
+	Token    Token
+	Sign     func(body []byte, self Caller) []byte
+	CallerOf func(body []byte) Caller
 
 	// Own holds this server's addresses. It listens on their election ports, and sends them as
 	// configured in its opening message.
@@ -36,7 +37,7 @@ type BallotOptions struct {
 	BindDelay time.Duration // between them; 0: 1 s
 	NameWait  time.Duration // for so long, attempts do not count if a name does not resolve; 0: 1 min
 
-	ConnectTimeout   time.Duration // per address, after its name is resolved; 0: the system's
+	ConnectTimeout   time.Duration // after the name is resolved; 0: the system's
 	HandshakeTimeout time.Duration // for the whole handshake and for each write; 0: none
 	BackWithin       time.Duration // warn if a higher sid takes longer to dial back; 0: 5 s
 	MultiAddress     bool          // send all of Own, not only the first
@@ -267,6 +268,10 @@ type peer struct {
 
 	failedAt time.Time // when a failed dial was last logged; zero once there is a connection
 	failure  string    // the error of that dial
+	trouble  error     // why the last dial or connection has ended
+
+	shaking *shaking // the dial's handshake, if nobody has named itself on its connection
+	contest contest
 
 	askedAt time.Time // when the peer was first asked to dial back; zero once it has
 	warned  bool      // see warnNoDialBack

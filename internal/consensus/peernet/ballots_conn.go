@@ -27,8 +27,10 @@ type ballot struct {
 	wake    chan struct{} // capacity 1: there may be a message to send
 	dead    chan struct{} // closed by close
 	once    sync.Once
-	done    chan struct{} // closed when reader and writer have ended
-	token   atomic.Uint64 // the peer's; 0 until it has sent one
+	done    chan struct{}             // closed when reader and writer have ended
+	caller  atomic.Pointer[Caller]    // nil until the peer has named itself
+	first   []byte                    // a message that was read before the connection was installed
+	heard   atomic.Pointer[time.Time] // the last message; nil: none
 }
 
 func newBallot(c net.Conn, arrival uint64) *ballot {
@@ -37,7 +39,19 @@ func newBallot(c net.Conn, arrival uint64) *ballot {
 
 // call returns c as a call of sid.
 func (c *ballot) call(sid int64) Call {
-	return Call{Host: hostOf(c.conn.RemoteAddr().String()), From: Identity{sid, Token(c.token.Load())}}
+	call := Call{Host: remoteHost(c.conn), From: Identity{Sid: sid}}
+	if caller := c.caller.Load(); caller != nil {
+		call.Named = caller.Host
+		call.From.Token = caller.Token
+	}
+	return call
+}
+
+// name records who calls on c, if the peer has said that.
+func (c *ballot) name(caller Caller) {
+	if caller.Token != 0 {
+		c.caller.Store(new(caller.checked()))
+	}
 }
 
 func (c *ballot) nudge() {
@@ -106,11 +120,16 @@ func (b *Ballots) challenge(era context.Context, sid int64, back []string, c *ba
 		return errors.New("the peer is an observer without an id, which cannot be dialled back")
 	}
 	known := len(b.opt.Lookup(sid)) > 0
+	if sid < b.opt.Sid {
+		c.name(readCaller(c.conn))
+		c.conn.Close()
+	}
+	if b.keepsPlace(era, sid, c) {
+		return nil
+	}
 	if sid > b.opt.Sid {
 		return b.keep(era, sid, known, c)
 	}
-	c.token.Store(uint64(readCallToken(c.conn)))
-	c.conn.Close()
 	// The lower sid would not have dialled if it had a connection, so the old one is dead.
 	old, err := b.closeFor(era, sid, known, c)
 	if err != nil {
@@ -124,6 +143,7 @@ func (b *Ballots) challenge(era context.Context, sid int64, back []string, c *ba
 	p, err := b.admit(era, sid, known, c)
 	if err == nil && p.conn == nil {
 		p.request = c.call(sid)
+		p.interruptStaleDial()
 		b.dial(p, back)
 	}
 	return err
@@ -160,7 +180,7 @@ func (b *Ballots) keep(era context.Context, sid int64, known bool, c *ballot) er
 	if err := <-written; err != nil {
 		why = err // the read failed because the write did
 	}
-	b.uninstall(p)
+	b.uninstall(p, endOf(c, why))
 	b.opt.Logger.Info("election connection ended", "sid", sid, "peer", c.conn.RemoteAddr(), "why", why)
 	close(c.done)
 	return nil
@@ -203,11 +223,12 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 }
 
 // uninstall removes p's connection.
-func (b *Ballots) uninstall(p *peer) {
+func (b *Ballots) uninstall(p *peer, why error) {
 	b.callbackMu.Lock()
 	defer b.callbackMu.Unlock()
 	b.mu.Lock()
 	p.conn = nil
+	p.trouble = why
 	p.lost = p.dialing
 	b.prune(p)
 	now := b.peers[p.sid] // another one after a Reset
@@ -220,16 +241,38 @@ func (b *Ballots) uninstall(p *peer) {
 
 // read delivers messages until the connection ends.
 func (b *Ballots) read(sid int64, c *ballot) error {
+	if c.first != nil {
+		b.opt.Received(sid, c.first)
+	}
+	// A proxy accepts a connection for a server that has left, and may hold it for long.
+	awaitsAnswer := c.arrival == 0
+	if awaitsAnswer {
+		c.conn.SetReadDeadline(deadline(silentAfter))
+	}
 	for {
-		body, err := readBallot(c.conn)
+		body, err := b.readFrom(c)
 		if err != nil {
 			return err
 		}
-		if c.token.Load() == 0 && b.opt.TokenOf != nil {
-			c.token.Store(uint64(b.opt.TokenOf(body)))
+		if awaitsAnswer {
+			awaitsAnswer = false
+			c.conn.SetReadDeadline(time.Time{})
 		}
 		b.opt.Received(sid, body)
 	}
+}
+
+// readFrom reads one message, and notes what it says of the peer.
+func (b *Ballots) readFrom(c *ballot) ([]byte, error) {
+	body, err := readBallot(c.conn)
+	if err != nil {
+		return nil, err
+	}
+	c.heard.Store(new(time.Now()))
+	if c.caller.Load() == nil && b.opt.CallerOf != nil {
+		c.name(b.opt.CallerOf(body))
+	}
+	return body, nil
 }
 
 // readBallot reads one frame.
@@ -253,6 +296,7 @@ func readBallot(r io.Reader) ([]byte, error) {
 // repeats the last one, which the previous connection may have lost.
 func (b *Ballots) write(p *peer, c *ballot) error {
 	var frame []byte
+	self := Caller{b.opt.Token, localHost(c.conn)}
 	for first := true; ; first = false {
 		body := b.next(p, first)
 		if body == nil {
@@ -262,6 +306,9 @@ func (b *Ballots) write(p *peer, c *ballot) error {
 			case <-c.dead:
 				return nil
 			}
+		}
+		if b.opt.Sign != nil {
+			body = b.opt.Sign(body, self)
 		}
 		frame = binary.BigEndian.AppendUint32(frame[:0], uint32(len(body)))
 		frame = append(frame, body...)

@@ -53,18 +53,19 @@ func (b *Ballots) connect(era context.Context, p *peer, hello []byte, back []str
 				groups = append(groups, addrs)
 			}
 		}
-		c, err := b.open(era, p.sid, hello, groups)
+		c, err := b.open(era, p, hello, groups)
 		if c != nil {
 			return c, len(members) > 0 // keep ends the dial
 		}
-		if err != nil && era.Err() == nil {
+		if err != nil && era.Err() == nil && !errors.Is(err, errInterrupted) {
 			b.warnDialFailed(p, err)
 		}
 		if err == nil {
 			b.warnNoDialBack(p)
 		}
 		var again bool
-		if back, again = b.dialed(p, err == nil, len(members) > 0); !again {
+		back, again = b.dialed(p, err, len(members) > 0)
+		if !again {
 			return nil, false
 		}
 	}
@@ -93,8 +94,12 @@ func (b *Ballots) warnDialFailed(p *peer, err error) {
 func (b *Ballots) warnNoDialBack(p *peer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if p.conn != nil {
+		return
+	}
+	p.trouble = errNoDialBack
 	switch {
-	case p.conn != nil || p.warned:
+	case p.warned:
 	case p.askedAt.IsZero():
 		p.askedAt = time.Now()
 	case time.Since(p.askedAt) >= b.opt.BackWithin:
@@ -107,14 +112,18 @@ func (b *Ballots) warnNoDialBack(p *peer) {
 // dialed ends a dial that left no connection, or asks for another attempt. That is needed if
 // the peer has sent new addresses, or if it has dialled back, that connection is already lost
 // and a message is waiting.
-func (b *Ballots) dialed(p *peer, asked, known bool) (back []string, again bool) {
+func (b *Ballots) dialed(p *peer, err error, known bool) (back []string, again bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	back, p.redial = p.redial, nil
 	lost := p.lost && p.queued != nil && p.conn == nil
 	p.lost = false
-	if b.peers[p.sid] == p && (lost || back != nil && !asked) {
+	hasMoved := back != nil && err != nil || errors.Is(err, errInterrupted)
+	if b.peers[p.sid] == p && (lost || hasMoved) {
 		return back, true
+	}
+	if err != nil {
+		p.trouble = err
 	}
 	p.dialing = false
 	p.request = Call{}
@@ -128,15 +137,18 @@ func (b *Ballots) dialed(p *peer, asked, known bool) (back []string, again bool)
 
 // open connects to the first group of addresses that answers, and sends the opening message.
 // It returns no connection if the peer must dial back.
-func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]string) (*ballot, error) {
+func (b *Ballots) open(era context.Context, p *peer, hello []byte, groups [][]string) (*ballot, error) {
 	err := errors.New("no membership knows it")
 	for _, addrs := range groups {
 		var c net.Conn
-		if c, err = b.openOne(era, sid, addrs, hello); err != nil {
+		c, err = b.openOne(era, p, addrs, hello)
+		switch {
+		case errors.Is(err, errInterrupted):
+			return nil, err
+		case err != nil:
 			continue
-		}
-		if sid > b.opt.Sid {
-			writeCallToken(c, b.opt.Token)
+		case p.sid > b.opt.Sid:
+			writeCaller(c, Caller{b.opt.Token, localHost(c)})
 			return nil, hangUp(c) // the peer now has the address to dial
 		}
 		return newBallot(c, 0), nil
@@ -144,9 +156,9 @@ func (b *Ballots) open(era context.Context, sid int64, hello []byte, groups [][]
 	return nil, err
 }
 
-func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello []byte) (net.Conn, error) {
-	members := b.opt.Lookup(sid)
-	r := b.reach(era, b.routeTo(sid, members, addrs))
+func (b *Ballots) openOne(era context.Context, p *peer, addrs []string, hello []byte) (net.Conn, error) {
+	members := b.opt.Lookup(p.sid)
+	r := b.reach(era, b.routeTo(members, addrs, func() Call { return b.Call(p.sid) }))
 	if r.err != nil {
 		return nil, r.err
 	}
@@ -154,7 +166,13 @@ func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello 
 	if len(members) > 0 {
 		service = ServiceHost(members[0]) // host may be what the peer has sent
 	}
-	return b.finish(era, r, b.opt.HandshakeTimeout, func(o *opening) error {
+	ctx, interrupt := context.WithCancelCause(era)
+	defer interrupt(nil)
+	if !r.identified {
+		b.setShaking(p, &shaking{remoteHost(r.conn), interrupt})
+		defer b.setShaking(p, nil)
+	}
+	return b.finish(ctx, r, b.opt.HandshakeTimeout, func(o *opening) error {
 		if err := writeFirst(o, hello); err != nil {
 			return err
 		}
@@ -162,23 +180,38 @@ func (b *Ballots) openOne(era context.Context, sid int64, addrs []string, hello 
 	})
 }
 
-// routeTo returns the ways to sid: addrs, and the address of its call if members has an entry for it.
-func (b *Ballots) routeTo(sid int64, members []quorum.Member, addrs []string) route {
-	to := route{
-		call: func() Call { return b.Call(sid) },
-		tune: func(raw net.Conn) { giveUpAfter(raw, unacknowledged) },
-	}
-	to.configured = func(ctx context.Context) (net.Conn, string, error) {
-		raw, host, err := dialAny(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-			return b.opt.dial(ctx, addr, b.opt.ConnectTimeout)
+// routeTo returns the ways to a server: addrs, and the addresses of its call if members has an entry for it.
+func (b *Ballots) routeTo(members []quorum.Member, addrs []string, call func() Call) route {
+	to := route{call: call, tune: func(raw net.Conn) { giveUpAfter(raw, unacknowledged) }}
+	to.configured = func(ctx context.Context) reached {
+		return dialAny(ctx, addrs, func(ctx context.Context, addr string) reached {
+			return b.dialConfigured(ctx, addr, b.opt.ConnectTimeout, to)
 		})
-		if err == nil {
-			to.tune(raw)
-		}
-		return raw, host, err
 	}
 	if len(members) > 0 {
 		to.addrs = hostPorts(members[0].Addrs, electionPort)
 	}
 	return to
+}
+
+// shaking is a handshake with an address at which the peer may not be.
+type shaking struct {
+	host      string
+	interrupt context.CancelCauseFunc
+}
+
+var errInterrupted = errors.New("the peer has called from another address")
+
+func (b *Ballots) setShaking(p *peer, s *shaking) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p.shaking = s
+}
+
+// interruptStaleDial makes the dial begin again if the peer's request comes from elsewhere. TLS or SASL
+// would otherwise wait for their whole timeout behind a proxy. mu is held.
+func (p *peer) interruptStaleDial() {
+	if p.shaking != nil && p.request.doubts(p.shaking.host) {
+		p.shaking.interrupt(errInterrupted)
+	}
 }

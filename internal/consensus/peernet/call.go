@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -15,9 +16,30 @@ import (
 // while its name still leads to an earlier address
 // (docs/internals/decisions/0020-dial-the-address-of-a-call.md).
 type Call struct {
-	Host string   // the IP address of the other end, which may be a NAT or a proxy
-	From Identity // without a Token the Call is of no use
+	Host  string   // the IP address of the other end, which may be a NAT or a proxy
+	Named string   // the IP address that the peer has named as its own, or ""
+	From  Identity // without a Token the Call is of no use
 }
+
+// hosts returns the addresses at which the caller may listen.
+func (c Call) hosts() []string {
+	switch {
+	case c.Named == "" || c.Named == c.Host:
+		return []string{c.Host}
+	case net.ParseIP(c.Host).IsLoopback(): // a proxy beside this server has passed the call on
+		return []string{c.Named}
+	}
+	return []string{c.Named, c.Host}
+}
+
+// doubts reports whether the caller must name itself on a connection to host. A proxy accepts a
+// connection even if the peer has left that address, so only an address of the call is taken on trust.
+func (c Call) doubts(host string) bool { return c.From.Token != 0 && !slices.Contains(c.hosts(), host) }
+
+// place describes where the call comes from, for the log.
+func (c Call) place() string { return strings.Join(c.hosts(), " via ") }
+
+func remoteHost(c net.Conn) string { return hostOf(c.RemoteAddr().String()) }
 
 const (
 	// headStart is how long the configured address is dialled alone, and the pause between two
@@ -30,11 +52,11 @@ const (
 
 // A route is the ways to one port of a peer.
 type route struct {
-	// configured connects to the configured address, and returns its host.
-	configured func(context.Context) (net.Conn, string, error)
+	// configured connects to the configured address.
+	configured func(context.Context) reached
 	// call returns the peer's Call at this moment, or the zero value.
 	call func() Call
-	// tune, if not nil, sets the options of a socket to the address of a call.
+	// tune, if not nil, sets the options of a new socket.
 	tune func(net.Conn)
 	// addrs are host:port in the membership. Their ports are dialled at the address of a call, and TLS
 	// checks their hosts. They are never what a peer has sent.
@@ -46,23 +68,21 @@ type reached struct {
 	conn       net.Conn
 	host       string // the configured one
 	identified bool   // the connection has its layers, and the peer has named itself on it
+	byCall     bool   // the connection goes to an address of the call
 	err        error
 }
 
-// errStranger is wrapped if something else than the peer answers at the address of its call.
+// errStranger is wrapped if something else than the peer answers at an address.
 var errStranger = errors.New("the server there has not named itself as that peer")
 
 // reach connects to the configured address. While that fails or does not answer, it also tries the
-// address of the peer's call. The first connection wins.
+// addresses of the peer's call. The first connection wins.
 func (p *port) reach(ctx context.Context, to route) reached {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	decided := make(chan struct{})
 	defer close(decided)
-	configured := p.attempt(decided, func() reached {
-		c, host, err := to.configured(ctx)
-		return reached{conn: c, host: host, err: err}
-	})
+	configured := p.attempt(decided, func() reached { return to.configured(ctx) })
 	var byCall <-chan reached // nil, like configured, while no attempt runs
 	var configuredErr, callErr error
 	var tried Call
@@ -89,8 +109,10 @@ func (p *port) reach(ctx context.Context, to route) reached {
 			continue
 		}
 		call := to.call()
-		ledToStranger := call == tried && errors.Is(callErr, errStranger)
-		if call.From.Token == 0 || ledToStranger || !isOtherHost(call.Host, to.addrs) {
+		// The proxy of a leader that does not listen yet looks like a stranger. So an address that the
+		// peer has named is tried again.
+		ledToStranger := call == tried && errors.Is(callErr, errStranger) && call.Named == ""
+		if call.From.Token == 0 || ledToStranger || !hasOtherHost(call, to.addrs) {
 			continue
 		}
 		tried = call
@@ -115,32 +137,59 @@ func (p *port) attempt(decided <-chan struct{}, dial func() reached) <-chan reac
 	return result
 }
 
-// isOtherHost reports whether one of addrs has another host than host.
-func isOtherHost(host string, addrs []string) bool {
-	return slices.ContainsFunc(addrs, func(addr string) bool { return hostOf(addr) != host })
+// hasOtherHost reports whether a call leads to another place than one of addrs does.
+func hasOtherHost(call Call, addrs []string) bool {
+	return slices.ContainsFunc(addrs, func(addr string) bool { return !slices.Equal(call.hosts(), []string{hostOf(addr)}) })
 }
 
-// dialCall connects to the ports of a route at the address of a call, and has the peer name itself.
+// dialConfigured connects to addr within timeout. It has the peer name itself if the peer's call comes from elsewhere.
+func (p *port) dialConfigured(ctx context.Context, addr string, timeout time.Duration, to route) reached {
+	raw, err := p.socket(ctx, addr, timeout, to)
+	if err != nil {
+		return reached{err: err}
+	}
+	call := to.call()
+	if !call.doubts(remoteHost(raw)) {
+		return reached{conn: raw, host: hostOf(addr)}
+	}
+	return p.identify(ctx, raw, hostOf(addr), timeout, call.From)
+}
+
+// dialCall connects to the ports of a route at the addresses of a call, and has the peer name itself.
 func (p *port) dialCall(ctx context.Context, call Call, to route) reached {
 	ctx, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
-	c, host, err := dialAny(ctx, to.addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		_, port, _ := net.SplitHostPort(addr) // hostPort has made addr
-		raw, err := p.shared.dial(ctx, net.JoinHostPort(call.Host, port), 0)
-		if err != nil {
-			return nil, err
-		}
-		if to.tune != nil {
-			to.tune(raw)
-		}
-		c, err := p.handshake(ctx, raw, hostOf(addr), callWithin, func(o *opening) error { return askIdentity(o, call.From) })
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errStranger, err)
-		}
-		return c, nil
+	hosts := call.hosts()
+	r := race(ctx, len(hosts), 0, func(ctx context.Context, i int) reached {
+		return dialAny(ctx, to.addrs, func(ctx context.Context, addr string) reached {
+			_, port, _ := net.SplitHostPort(addr) // hostPort has made addr
+			raw, err := p.socket(ctx, net.JoinHostPort(hosts[i], port), 0, to)
+			if err != nil {
+				return reached{err: err}
+			}
+			return p.identify(ctx, raw, hostOf(addr), callWithin, call.From)
+		})
 	})
+	if r.err != nil {
+		return reached{err: fmt.Errorf("at %s, the address of its call: %w", call.place(), r.err)}
+	}
+	r.byCall = true
+	return r
+}
+
+func (p *port) socket(ctx context.Context, addr string, timeout time.Duration, to route) (net.Conn, error) {
+	raw, err := p.shared.dial(ctx, addr, timeout)
+	if err == nil && to.tune != nil {
+		to.tune(raw)
+	}
+	return raw, err
+}
+
+// identify gives a new connection the layers for host, and has the server there name itself as want.
+func (p *port) identify(ctx context.Context, raw net.Conn, host string, timeout time.Duration, want Identity) reached {
+	c, err := p.handshake(ctx, raw, host, timeout, func(o *opening) error { return askIdentity(o, want) })
 	if err != nil {
-		return reached{err: fmt.Errorf("at %s, the address of its call: %w", call.Host, err)}
+		return reached{err: fmt.Errorf("%w: %w", errStranger, err)}
 	}
 	return reached{conn: c, host: host, identified: true}
 }
@@ -150,7 +199,9 @@ func (p *port) finish(ctx context.Context, r reached, timeout time.Duration, exc
 	if !r.identified {
 		return p.handshake(ctx, r.conn, r.host, timeout, exchange)
 	}
-	p.limited.warn(p.shared.Logger, "a server does not answer at its configured address, and is reached at the address of its call",
-		"configured", r.host, "address", r.conn.RemoteAddr())
+	if r.byCall {
+		p.limited.warn(p.shared.Logger, "a server does not answer at its configured address, and is reached at the address of its call",
+			"configured", r.host, "address", r.conn.RemoteAddr())
+	}
 	return converse(ctx, r.conn, timeout, exchange)
 }

@@ -61,9 +61,9 @@ func callerRig(t *testing.T, dir *directory, sid int64, host string, token Token
 		o.Listen = func(string) (net.Listener, error) { return listen(hostPort("127.0.0.1", port)) }
 		o.Own[0].Host = host
 		o.Token = token
-		o.TokenOf = func(body []byte) Token {
+		o.CallerOf = func(body []byte) Caller {
 			n, _ := strconv.Atoi(string(body))
-			return Token(n)
+			return Caller{Token: Token(n)}
 		}
 	})
 	forgetName(&r.shared)
@@ -87,7 +87,7 @@ func TestDialBackToTheAddressOfTheCall(t *testing.T) {
 				if took := time.Since(began); took > headStart {
 					t.Errorf("the dial back took %v", took)
 				}
-				if got, want := high.Call(1), (Call{"127.0.0.1", Identity{1, 11}}); got != want {
+				if got, want := high.Call(1), (Call{Host: "127.0.0.1", From: Identity{1, 11}}); got != want {
 					t.Errorf("the call is %v, want %v", got, want)
 				}
 				low.Close()
@@ -119,7 +119,7 @@ func TestDialBackLeavesOtherServersAlone(t *testing.T) {
 			time.Sleep(time.Second)
 			said, log := newLogged()
 			other.shared.Logger = log
-			writeCallToken(introduce(t, own(high.Ballots), 1, stale.Addrs...), 11)
+			writeCaller(introduce(t, own(high.Ballots), 1, stale.Addrs...), Caller{Token: 11})
 			said.Await(t, "looks for another server")
 			time.Sleep(time.Minute)
 			if got := append(high.snapshot(), other.snapshot()...); len(got) > 0 {
@@ -139,7 +139,7 @@ func learnerOf(t *testing.T, caller Identity, change func(*LinkOptions)) *linkRi
 			if sid != caller.Sid {
 				return Call{}
 			}
-			return Call{"127.0.0.1", caller}
+			return Call{Host: "127.0.0.1", From: caller}
 		}
 		if change != nil {
 			change(o)
@@ -242,7 +242,7 @@ func TestCallWithoutATokenIsNotDialled(t *testing.T) {
 func TestConfiguredAddressComesFirst(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		ln, at := rawListen(t)
-		leader := newLinkRig(t, nil)
+		leader := newLinkRig(t, func(o *LinkOptions) { o.Self = leaderID })
 		at = movedTo("127.0.0.2", at)
 		if err := leader.Listen(at.Addrs); err != nil {
 			t.Fatal(err)

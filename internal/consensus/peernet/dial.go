@@ -44,82 +44,134 @@ func unknownName(err error) error {
 
 const dialGrace = 500 * time.Millisecond
 
-// dialAny dials all addrs at once and returns the first connection and its host. After one dial
-// has failed the others have dialGrace left, since an address in a partitioned network would
-// use up the whole timeout.
-func dialAny(ctx context.Context, addrs []string, dial func(context.Context, string) (net.Conn, error)) (net.Conn, string, error) {
+// dialAny dials all addrs at once and returns the first connection. After one dial has failed the others
+// have dialGrace left, since an address in a partitioned network would use up the whole timeout.
+func dialAny(ctx context.Context, addrs []string, dial func(context.Context, string) reached) reached {
 	switch len(addrs) {
 	case 0:
-		return nil, "", errors.New("no address is known")
+		return reached{err: errors.New("no address is known")}
 	case 1:
-		c, err := dial(ctx, addrs[0])
-		return c, hostOf(addrs[0]), err
+		return dial(ctx, addrs[0])
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	type result struct {
-		c    net.Conn
-		addr string
-		err  error
-	}
-	results := make(chan result)
-	for _, addr := range addrs {
-		go func() {
-			c, err := dial(ctx, addr)
-			results <- result{c, addr, err}
-		}()
-	}
-	var won result
-	var errs []error
-	for range addrs {
-		switch r := <-results; {
-		case r.err != nil:
-			errs = append(errs, r.err)
+	return race(ctx, len(addrs), 0, func(ctx context.Context, i int) reached {
+		r := dial(ctx, addrs[i])
+		if r.err != nil {
 			time.AfterFunc(dialGrace, cancel)
-		case won.c == nil:
-			won = r
-			cancel()
-		default:
-			r.c.Close()
+		}
+		return r
+	})
+}
+
+// race returns the first connection of n attempts. Each begins when one has failed, or stagger after the last.
+func race(ctx context.Context, n int, stagger time.Duration, attempt func(context.Context, int) reached) reached {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan reached)
+	var won reached
+	var errs []error
+	for begun, ended := 0, 0; ; {
+		var next <-chan time.Time
+		if i := begun; i < n && won.conn == nil {
+			go func() { results <- attempt(ctx, i) }()
+			begun++
+			next = time.After(stagger)
+		}
+		if begun == ended {
+			break
+		}
+		select {
+		case <-next:
+		case r := <-results:
+			ended++
+			switch {
+			case r.err != nil:
+				errs = append(errs, r.err)
+			case won.conn == nil:
+				won = r
+				cancel()
+			default:
+				r.conn.Close()
+			}
 		}
 	}
-	if won.c == nil {
-		return nil, "", errors.Join(errs...)
+	if won.conn == nil {
+		return reached{err: errors.Join(errs...)}
 	}
-	return won.c, hostOf(won.addr), nil
+	return won
 }
 
 // dial resolves addr and then connects within timeout; 0 leaves the limit to ctx. Resolving
-// does not count, since it takes 5 s when the first name server is down.
-func (o *Options) dial(ctx context.Context, addr string, timeout time.Duration) (c net.Conn, err error) {
-	if o.Dial != nil {
-		if timeout > 0 {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, timeout)
-			defer cancel()
+// does not count, since a first lookup takes 5 s when the first name server is down.
+func (o *Options) dial(ctx context.Context, addr string, timeout time.Duration) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, err
+	}
+	if o.Names == nil || host == "" {
+		return o.connect(ctx, []string{host}, port, timeout)
+	}
+	ips := o.Names.Addresses(ctx, host)
+	if ips.Values == nil {
+		return nil, unknownName(ips.Err)
+	}
+	// The last address may swallow packets, so a slow lookup that brings another one ends the attempt.
+	untilMoved, cancel := untilClosed(ctx, ips.Moved)
+	c, err := o.connect(untilMoved, ips.Values, port, timeout)
+	hasMoved := untilMoved.Err() != nil && ctx.Err() == nil
+	cancel()
+	switch {
+	case err != nil && hasMoved:
+		return o.connect(ctx, o.Names.Addresses(ctx, host).Values, port, timeout)
+	case err != nil && ips.Err != nil:
+		return nil, fmt.Errorf("%w; that is the name's last address: %w", err, unknownName(ips.Err))
+	}
+	return c, err
+}
+
+// untilClosed returns a context that also ends when closed is closed.
+func untilClosed(ctx context.Context, closed <-chan struct{}) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		select {
+		case <-closed:
+			cancel()
+		case <-ctx.Done():
 		}
+	}()
+	return ctx, cancel
+}
+
+// connect connects to one of the addresses of a name, and prefers the earlier ones.
+func (o *Options) connect(ctx context.Context, ips []string, port string, timeout time.Duration) (net.Conn, error) {
+	if len(ips) == 0 {
+		return nil, errors.New("no address is known")
+	}
+	ctx, cancel := within(ctx, timeout)
+	defer cancel()
+	r := race(ctx, len(ips), headStart, func(ctx context.Context, i int) reached {
+		c, err := o.dialTCP(ctx, net.JoinHostPort(ips[i], port))
+		return reached{conn: c, err: err}
+	})
+	return r.conn, r.err
+}
+
+// within is context.WithTimeout, with no limit for 0.
+func within(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, timeout)
+}
+
+func (o *Options) dialTCP(ctx context.Context, addr string) (net.Conn, error) {
+	if o.Dial != nil {
 		return o.Dial(ctx, addr)
 	}
 	d := net.Dialer{KeepAlive: -1}
 	if o.KeepAlive {
 		d.KeepAlive = 0
 	}
-	if timeout == 0 {
-		return d.DialContext(ctx, "tcp", addr)
-	}
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, err
-	}
-	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
-	if err != nil {
-		return nil, unknownName(err)
-	}
-	d.Timeout = timeout / time.Duration(len(ips))
-	for _, ip := range ips {
-		if c, err = d.DialContext(ctx, "tcp", net.JoinHostPort(ip.String(), port)); err == nil {
-			break
-		}
-	}
-	return c, err
+	return d.DialContext(ctx, "tcp", addr)
 }

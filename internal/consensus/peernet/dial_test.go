@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/sys/hostnames"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 )
@@ -55,7 +56,10 @@ func nameServer(t *testing.T, after time.Duration) {
 func TestANameMayTakeLongerThanAConnection(t *testing.T) {
 	nameServer(t, 100*time.Millisecond)
 	dir := newDirectory()
-	five := newBallotRig(t, dir, 5, func(o *BallotOptions) { o.ConnectTimeout = 50 * time.Millisecond })
+	five := newBallotRig(t, dir, 5, func(o *BallotOptions) {
+		o.ConnectTimeout = 50 * time.Millisecond
+		o.Names = new(hostnames.Cache)
+	})
 	_, at := rawListen(t)
 	dir.set(3, quorum.Member{ID: 3, Addrs: []quorum.Addr{{Host: "zoo3.example", ElectionPort: at.Addrs[0].ElectionPort}}})
 	testutil.Await(t, "a connection", func() bool {
@@ -69,7 +73,7 @@ func TestDialGivesUpAName(t *testing.T) {
 	nameServer(t, 2*patience)
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(10*time.Millisecond, cancel)
-	_, err := new(Options).dial(ctx, hostPort(silentHost, 3888), time.Hour)
+	_, err := (&Options{Names: new(hostnames.Cache)}).dial(ctx, hostPort(silentHost, 3888), time.Hour)
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("the dial ends with %v", err)
 	}

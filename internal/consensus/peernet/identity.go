@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"time"
 )
 
@@ -46,6 +47,9 @@ func (id Identity) answer() []byte {
 	return binary.BigEndian.AppendUint64([]byte(identityMark), uint64(id.Sid))
 }
 
+// denial is how a server says that it has the sid of the question, and another token.
+func (id Identity) denial() []byte { return Identity{Sid: ^id.Sid}.answer() }
+
 // askIdentity fails unless the dialled server names itself as want. It comes before the opening message
 // and the first packet: a wrong server would drop its connection to this sid for the one, and might
 // count this server in its quorum for the other.
@@ -53,8 +57,22 @@ func askIdentity(c io.ReadWriter, want Identity) error {
 	if _, err := c.Write(want.question()); err != nil {
 		return err
 	}
-	return expect(c, want.answer())
+	got := make([]byte, len(want.answer()))
+	_, err := io.ReadFull(c, got)
+	switch {
+	case err != nil || bytes.Equal(got, want.answer()):
+		return err
+	case bytes.Equal(got, want.denial()):
+		return errOtherToken
+	}
+	return errOtherIdentity
 }
+
+var (
+	errOtherIdentity = errors.New("the identity differs")
+	errOtherToken    = errors.New("it has that id, and is another process")
+	errOnlyAsked     = errors.New("the peer has only asked who is here") // which is no fault
+)
 
 // answerIdentity names this server if an accepted connection begins with a question.
 func answerIdentity(o *opening, self Identity) error {
@@ -62,49 +80,77 @@ func answerIdentity(o *opening, self Identity) error {
 	if err != nil || first != questionMark[0] {
 		return nil // the next read fails too if the connection has ended
 	}
-	if err := expect(o, self.question()); err != nil {
-		return fmt.Errorf("the peer looks for another server at this address: %w", err)
+	got := make([]byte, len(self.question()))
+	if _, err := io.ReadFull(o, got); err != nil {
+		return fmt.Errorf("the question ends early: %w", err)
 	}
-	_, err = o.Write(self.answer())
-	return err
-}
-
-var errOtherIdentity = errors.New("the identity differs")
-
-// expect reads the bytes of want, and no more.
-func expect(r io.Reader, want []byte) error {
-	got := make([]byte, len(want))
-	if _, err := io.ReadFull(r, got); err != nil {
+	token := Token(binary.BigEndian.Uint64(got[len(questionMark):]))
+	switch {
+	case !bytes.Equal(got, Identity{self.Sid, token}.question()):
+		return errors.New("the peer looks for another server at this address")
+	case token != self.Token:
+		o.Write(self.denial()) // the connection ends either way
+		return errors.New("the peer looks for another server with this server's id at this address")
+	}
+	if _, err := o.Write(self.answer()); err != nil {
 		return err
 	}
-	if !bytes.Equal(got, want) {
-		return errOtherIdentity
+	if _, err := o.peek(0); err != nil {
+		return errOnlyAsked
 	}
 	return nil
 }
 
-// writeCallToken ends a request for a connection, which carries no vote that could hold the token.
-// Apache's server and earlier paddocks close such a connection without reading on.
-func writeCallToken(c net.Conn, token Token) {
-	if token == 0 {
+// A Caller is what a server says of itself on an election connection.
+type Caller struct {
+	Token Token
+	Host  string // the IP address of its end of the connection; "" from paddock 291621f
+}
+
+// checked returns c without a Host that cannot be dialled. A name would make the dial depend on a lookup.
+func (c Caller) checked() Caller {
+	ip, err := netip.ParseAddr(c.Host)
+	c.Host = ip.Unmap().String()
+	if err != nil || ip.IsUnspecified() || ip.Zone() != "" {
+		c.Host = ""
+	}
+	return c
+}
+
+func localHost(c net.Conn) string { return hostOf(c.LocalAddr().String()) }
+
+// writeCaller ends a request for a connection, which carries no vote that could name the caller.
+// Apache's server and earlier paddocks close such a connection without reading to its end.
+func writeCaller(c net.Conn, self Caller) {
+	if self.Token == 0 {
 		return
 	}
+	b := binary.BigEndian.AppendUint64([]byte(identityMark), uint64(self.Token))
+	b = append(b, byte(len(self.Host)))
 	c.SetWriteDeadline(deadline(tokenWithin))
-	c.Write(binary.BigEndian.AppendUint64([]byte(identityMark), uint64(token))) // the peer may have closed already
+	c.Write(append(b, self.Host...)) // the peer may have closed already
 }
 
 // tokenWithin bounds the wait for the token. Every caller sends it or closes at once.
 const tokenWithin = 250 * time.Millisecond
 
-// readCallToken returns the token at the end of a request for a connection, or 0.
-func readCallToken(c net.Conn) Token {
+// readCaller returns as much as the end of a request for a connection says of the caller.
+func readCaller(c net.Conn) (caller Caller) {
 	c.SetReadDeadline(deadline(tokenWithin))
-	if expect(c, []byte(identityMark)) != nil {
-		return 0
+	var head [len(identityMark) + 8]byte
+	_, err := io.ReadFull(c, head[:])
+	token, marked := bytes.CutPrefix(head[:], []byte(identityMark))
+	if err != nil || !marked {
+		return caller
 	}
-	var token [8]byte
-	if _, err := io.ReadFull(c, token[:]); err != nil {
-		return 0
+	caller.Token = Token(binary.BigEndian.Uint64(token))
+	var size [1]byte
+	if _, err := io.ReadFull(c, size[:]); err != nil {
+		return caller
 	}
-	return Token(binary.BigEndian.Uint64(token[:]))
+	host := make([]byte, size[0])
+	if _, err := io.ReadFull(c, host); err == nil {
+		caller.Host = string(host)
+	}
+	return caller
 }

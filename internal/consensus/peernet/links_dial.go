@@ -70,38 +70,30 @@ func (l *Links) connect(k *link, to target, delay, timeout time.Duration) {
 
 // open connects to a server, at its configured address or at that of its call, and logs in.
 func (l *Links) open(ctx context.Context, to target, delay, timeout time.Duration) (net.Conn, error) {
-	addrs := hostPorts(to.Addrs, to.port)
-	r := l.reach(ctx, route{
-		configured: func(ctx context.Context) (net.Conn, string, error) {
-			return dialAny(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-				return l.dialOne(ctx, addr, delay)
-			})
-		},
-		call: func() Call {
-			if l.opt.Call == nil {
-				return Call{}
-			}
-			return l.opt.Call(to.ID)
-		},
-		addrs: addrs,
-	})
+	way := route{addrs: hostPorts(to.Addrs, to.port)}
+	way.call = func() Call {
+		if l.opt.Call == nil {
+			return Call{}
+		}
+		return l.opt.Call(to.ID)
+	}
+	way.configured = func(ctx context.Context) reached {
+		return dialAny(ctx, way.addrs, func(ctx context.Context, addr string) reached { return l.dialOne(ctx, addr, delay, way) })
+	}
+	r := l.reach(ctx, way)
 	if r.err != nil {
 		return nil, r.err
 	}
 	return l.finish(ctx, r, timeout, func(o *opening) error { return l.login(o, ServiceHost(to.Member)) })
 }
 
-func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration) (c net.Conn, err error) {
+func (l *Links) dialOne(ctx context.Context, addr string, delay time.Duration, way route) reached {
 	longest, left := max(delay/triesPerDelay, time.Millisecond), delaysInAll*delay
-	wait := min(dialFirstPause, longest)
-	for {
-		if c, err = l.opt.dial(ctx, addr, 0); err == nil || ctx.Err() != nil || left <= 0 {
-			return c, err
-		}
-		if !duration.Sleep(ctx, wait) {
-			return nil, err
+	for wait := min(dialFirstPause, longest); ; wait = min(2*wait, longest) {
+		r := l.dialConfigured(ctx, addr, 0, way)
+		if r.err == nil || left <= 0 || !duration.Sleep(ctx, wait) {
+			return r
 		}
 		left -= wait
-		wait = min(2*wait, longest)
 	}
 }

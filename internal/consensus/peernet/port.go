@@ -23,6 +23,7 @@ import (
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/observe/logging"
 	"paddock/internal/security/secret"
+	"paddock/internal/sys/hostnames"
 	"paddock/internal/sys/sock"
 )
 
@@ -39,9 +40,12 @@ type Options struct {
 	// AuthFailed, if not nil, is called for each accepted connection that fails TLS or SASL.
 	AuthFailed func()
 
+	// Names resolves the hosts at which the ports listen and dial. Without it, Listen and Dial get the names.
+	Names *hostnames.Cache
+
 	// Listen, if not nil, replaces net.Listen.
 	Listen func(addr string) (net.Listener, error)
-	// Dial, if not nil, replaces name resolution and net.Dial.
+	// Dial, if not nil, replaces net.Dial.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 	// Wrap, if not nil, wraps every new connection before its first byte, under the
 	// deadline of the handshake.
@@ -82,14 +86,9 @@ func (p *port) listenAddrs(own []quorum.Addr, port func(quorum.Addr) int) (addrs
 // listenAll listens on addrs. It fails only if it can open none of them: one
 // network card that is down must not keep a server from its ensemble.
 func (p *port) listenAll(name string, addrs []string) (lns []net.Listener, err error) {
-	listen := p.shared.Listen
-	if listen == nil {
-		lc := net.ListenConfig{KeepAlive: -1}
-		listen = func(addr string) (net.Listener, error) { return lc.Listen(context.Background(), "tcp", addr) }
-	}
 	var errs []error
 	for _, addr := range addrs {
-		ln, err := listen(addr)
+		ln, err := p.shared.listen(addr)
 		if errors.Is(err, sock.ErrAddrNotAvailable) {
 			err = fmt.Errorf("%w (this machine has no such address: either myid is another server's, or quorumListenOnAllIPs=true is needed)", err)
 		}
@@ -104,6 +103,24 @@ func (p *port) listenAll(name string, addrs []string) (lns []net.Listener, err e
 		return lns, nil
 	}
 	return lns, err
+}
+
+// listen listens on addr. Of a name's addresses it takes the first of IPv4, as net.Listen does.
+func (o *Options) listen(addr string) (net.Listener, error) {
+	host, port, _ := net.SplitHostPort(addr) // hostPort has made addr
+	if o.Names != nil && host != "" {
+		ips := o.Names.Addresses(context.Background(), host)
+		if ips.Values == nil {
+			return nil, ips.Err
+		}
+		first := slices.IndexFunc(ips.Values, func(ip string) bool { return net.ParseIP(ip).To4() != nil })
+		addr = net.JoinHostPort(ips.Values[max(first, 0)], port)
+	}
+	if o.Listen != nil {
+		return o.Listen(addr)
+	}
+	config := net.ListenConfig{KeepAlive: -1}
+	return config.Listen(context.Background(), "tcp", addr)
 }
 
 // greeter serves an accepted connection, beginning with handshake. arrival numbers
@@ -145,7 +162,8 @@ func (p *port) accept(name string, ln net.Listener, greet greeter) {
 			return
 		}
 		p.wg.Go(func() {
-			if err := greet(c, arrival); err != nil {
+			err := greet(c, arrival)
+			if err != nil && !errors.Is(err, errOnlyAsked) {
 				p.report("a connection to the "+name+" is refused", c, err)
 			}
 			c.Close()

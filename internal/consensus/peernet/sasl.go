@@ -50,7 +50,7 @@ func (p *port) login(o *opening, host string) error {
 		return nil
 	}
 	if err := runClient(o, p.shared.SASL.Client(o.ctx, host)); err != nil {
-		return fmt.Errorf("SASL: %w", err)
+		return fmt.Errorf("%w: %w", errSASL, err)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (t *TLS) accept(o *opening) error {
 func (o *opening) encrypt(c *tls.Conn) error {
 	o.Conn = encrypted{c}
 	if err := c.HandshakeContext(o.ctx); err != nil {
-		return fmt.Errorf("TLS handshake: %w", err)
+		return fmt.Errorf("%w: %w", errTLS, err)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func awaitAlert(c net.Conn) error {
 	t.SetReadDeadline(deadline(250 * time.Millisecond))
 	_, err := t.Read(make([]byte, 1))
 	if alert := (*net.OpError)(nil); errors.As(err, &alert) && alert.Op == "remote error" {
-		return fmt.Errorf("TLS handshake: %w", err)
+		return fmt.Errorf("%w: %w", errTLS, err)
 	}
 	return nil
 }

@@ -10,13 +10,12 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"paddock/internal/sys/hostnames"
 )
 
 // Resolver is the part of net.Resolver that the checks of names use.
-type Resolver interface {
-	LookupHost(ctx context.Context, host string) ([]string, error)
-	LookupAddr(ctx context.Context, addr string) ([]string, error)
-}
+type Resolver = hostnames.Resolver
 
 // verifyHost checks that cert is for host, which is the name or address that was dialled, or a client's address.
 func (s *Source) verifyHost(ctx context.Context, cert *x509.Certificate, host string) error {

@@ -70,6 +70,9 @@ func newSource(settings tlsconf.Settings, log *slog.Logger) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{settings: settings, log: log, template: template, resolver: net.DefaultResolver}
+	if settings.Resolver != nil {
+		s.resolver = settings.Resolver
+	}
 	s.revocation.crl, s.revocation.ocsp = settings.CRL, settings.OCSP
 	return s, nil
 }

@@ -14,7 +14,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"paddock/internal/security/jaas"
+	"paddock/internal/sys/hostnames"
 )
 
 // Module is the name of the JAAS login module for Kerberos.
@@ -46,17 +46,17 @@ func ReplaceHost(principal, host string) string {
 
 // CanonicalHost returns the name that the address of host maps back to. It returns host
 // if there is none, or if that name does not have the address.
-func CanonicalHost(ctx context.Context, host string) string {
-	addrs, _ := net.DefaultResolver.LookupIP(ctx, "ip", host)
+func CanonicalHost(ctx context.Context, dns hostnames.Resolver, host string) string {
+	addrs, _ := dns.LookupHost(ctx, host)
 	if len(addrs) == 0 {
 		return host
 	}
-	names, _ := net.DefaultResolver.LookupAddr(ctx, addrs[0].String())
+	names, _ := dns.LookupAddr(ctx, addrs[0])
 	if len(names) == 0 {
 		return host
 	}
-	confirmed, _ := net.DefaultResolver.LookupIP(ctx, "ip", names[0])
-	if slices.ContainsFunc(confirmed, addrs[0].Equal) {
+	confirmed, _ := dns.LookupHost(ctx, names[0])
+	if slices.Contains(confirmed, addrs[0]) {
 		return strings.TrimSuffix(names[0], ".")
 	}
 	return host

@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"paddock/internal/sys/hostnames"
 )
 
 // A Role says which connections the settings are for.
@@ -45,6 +47,8 @@ type Settings struct {
 
 	Member   bool     // the peers are the other members of an ensemble, and probably have the same settings
 	OwnHosts []string // those of the member's own server line
+
+	Resolver hostnames.Resolver // for the checks of names; nil is the system's
 }
 
 // A Store names a file with keys or certificates.

@@ -22,23 +22,43 @@ const extraMark = "paddock"
 // addition is the JSON object after extraMark: what the peer adds, and what the ports add.
 type addition struct {
 	*zab.Extra
-	Token peernet.Token `json:"token,omitempty"`
+	Token   peernet.Token `json:"token,omitempty"`
+	Address string        `json:"address,omitempty"`
 }
 
 // newToken draws the token of this run of the server, which is never 0.
 func newToken() peernet.Token { return peernet.Token(rand.Uint64() | 1) }
 
 // encodeVote returns the body of an election message.
-func encodeVote(v zab.Vote, token peernet.Token) []byte {
+func encodeVote(v zab.Vote) []byte {
 	body := proto.AppendNotification(nil, v.Note)
 	if v.Extra == nil {
 		return body
 	}
-	text, err := json.Marshal(addition{v.Extra, token})
+	text, err := json.Marshal(v.Extra)
 	if err != nil {
 		panic(err)
 	}
 	return append(append(body, extraMark...), text...)
+}
+
+// sign returns a copy of an election message whose addition names the caller. The address is known only
+// when there is a connection, and the message may have waited for one.
+func sign(body []byte, self peernet.Caller) []byte {
+	note, err := proto.DecodeNotification(body)
+	if err != nil {
+		panic(err) // encodeVote has made body
+	}
+	end := len(proto.AppendNotification(nil, note)) + len(extraMark)
+	if end > len(body) {
+		return body
+	}
+	text, _ := json.Marshal(addition{Token: self.Token, Address: self.Host}) // these types cannot fail
+	fields := body[end+len("{"):]
+	if string(fields) == "}" {
+		return slices.Concat(body[:end], text)
+	}
+	return slices.Concat(body[:end], bytes.TrimSuffix(text, []byte("}")), []byte(","), fields)
 }
 
 // ballot is an election message that is not decoded yet. Only From is set.
@@ -95,14 +115,14 @@ func extraOf(body []byte, note proto.Notification) (*zab.Extra, error) {
 	return added.Extra, err
 }
 
-// tokenOf returns the sender's token in an election message, or 0.
-func tokenOf(body []byte) peernet.Token {
+// callerOf returns what the sender of an election message says of itself, or the zero value.
+func callerOf(body []byte) peernet.Caller {
 	note, err := proto.DecodeNotification(body)
 	if err != nil {
-		return 0
+		return peernet.Caller{}
 	}
 	added, _ := additionOf(body, note) // loop.handle reports an error
-	return added.Token
+	return peernet.Caller{Token: added.Token, Host: added.Address}
 }
 
 // additionOf returns the zero value if there is no addition, or on an error.

@@ -13,8 +13,12 @@ import (
 
 var someNote = proto.Notification{State: proto.Following, Leader: 3, Version: 2, Config: "version=0"}
 
+var someCaller = peernet.Caller{Token: 1<<63 + 1, Host: "192.0.2.7"}
+
+func signed(v zab.Vote) []byte { return sign(encodeVote(v), someCaller) }
+
 func TestExtraFollowsTheNotification(t *testing.T) {
-	plain := string(encodeVote(zab.Vote{Note: someNote}, 7))
+	plain := string(signed(zab.Vote{Note: someNote}))
 	want := &zab.Extra{Liveness: &zab.Liveness{Quick: true, Ask: 1<<62 + 1}}
 	for _, tt := range []struct {
 		name, body string
@@ -23,7 +27,7 @@ func TestExtraFollowsTheNotification(t *testing.T) {
 	}{
 		{"Apache's", plain, nil, false},
 		{"another program's addition", plain + "\x00\x01", nil, false},
-		{"own", string(encodeVote(zab.Vote{Note: someNote, Extra: want}, 7)), want, false},
+		{"own", string(signed(zab.Vote{Note: someNote, Extra: want})), want, false},
 		{"a later version's", plain + `paddock{"liveness":{"quick":true,"ask":4611686018427387905,"new":1},"newer":[]}`, want, false},
 		{"damaged", plain + `paddock{"live`, nil, true},
 	} {
@@ -37,33 +41,35 @@ func TestExtraFollowsTheNotification(t *testing.T) {
 	}
 }
 
-func TestTokenFollowsTheNotification(t *testing.T) {
-	plain := string(encodeVote(zab.Vote{Note: someNote}, 7))
+func TestCallerFollowsTheNotification(t *testing.T) {
+	plain := string(signed(zab.Vote{Note: someNote}))
 	for _, tt := range []struct {
 		name, body string
-		want       peernet.Token
+		want       peernet.Caller
 	}{
-		{"own", string(encodeVote(zab.Vote{Note: someNote, Extra: &zab.Extra{}}, 1<<63+1)), 1<<63 + 1},
-		{"Apache's", plain, 0},
-		{"an earlier paddock's", plain + `paddock{"liveness":{}}`, 0},
-		{"damaged", plain + `paddock{"token":7,`, 0},
-		{"no notification", "x", 0},
+		{"own", string(signed(zab.Vote{Note: someNote, Extra: &zab.Extra{Renews: 1}})), someCaller},
+		{"own, with no other field", string(signed(zab.Vote{Note: someNote, Extra: &zab.Extra{}})), someCaller},
+		{"that of 291621f", plain + `paddock{"token":7}`, peernet.Caller{Token: 7}},
+		{"Apache's", plain, peernet.Caller{}},
+		{"an earlier paddock's", plain + `paddock{"liveness":{}}`, peernet.Caller{}},
+		{"damaged", plain + `paddock{"token":7,`, peernet.Caller{}},
+		{"no notification", "x", peernet.Caller{}},
 	} {
-		if got := tokenOf([]byte(tt.body)); got != tt.want {
-			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
+		if got := callerOf([]byte(tt.body)); got != tt.want {
+			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
 
 func FuzzExtra(f *testing.F) {
-	f.Add(encodeVote(zab.Vote{Note: someNote, Extra: &zab.Extra{Liveness: &zab.Liveness{Ask: 1}}}, 7))
+	f.Add(signed(zab.Vote{Note: someNote, Extra: &zab.Extra{Liveness: &zab.Liveness{Ask: 1}}}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		note, err := proto.DecodeNotification(body)
 		if err != nil {
 			return
 		}
 		if extra, err := extraOf(body, note); err == nil && extra != nil {
-			again, err := extraOf(encodeVote(zab.Vote{Note: note, Extra: extra}, 7), note)
+			again, err := extraOf(signed(zab.Vote{Note: note, Extra: extra}), note)
 			if err != nil || !reflect.DeepEqual(again.Liveness, extra.Liveness) {
 				t.Errorf("%+v became %+v, %v", extra, again, err)
 			}

@@ -22,7 +22,7 @@ func Callers(opt peernet.BallotOptions, self quorum.Member, wait time.Duration) 
 	opt.Sid = self.ID
 	opt.Own = self.Addrs
 	opt.Token = newToken()
-	opt.TokenOf = tokenOf
+	opt.CallerOf = callerOf
 	opt.BindRetry = 1
 	opt.NameWait = time.Nanosecond
 	opt.Lookup = func(int64) []quorum.Member { return nil }

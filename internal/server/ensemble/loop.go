@@ -213,7 +213,7 @@ func (l *loop) execute(o *zab.Out) error {
 		l.disk.put(op)
 	}
 	for _, v := range o.Votes {
-		l.ballots.Send(v.To, encodeVote(v, l.token))
+		l.ballots.Send(v.To, encodeVote(v))
 	}
 	if o.Dial != nil {
 		l.dial(o.Dial)

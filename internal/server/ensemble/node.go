@@ -29,7 +29,6 @@ type node struct {
 	applier applier
 	links   *peernet.Links
 	ballots *peernet.Ballots
-	token   peernet.Token // with which this server names itself on both ports
 
 	restores      atomic.Int64 // how often a leader has replaced or truncated the history
 	quick         atomic.Bool  // see zab.Lease

@@ -21,9 +21,9 @@ func (n *node) openPorts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.token = newToken()
+	token := newToken()
 	l := n.opt.Links
-	l.Self = peernet.Identity{Sid: n.opt.Sid, Token: n.token}
+	l.Self = peernet.Identity{Sid: n.opt.Sid, Token: token}
 	l.Call = func(sid int64) peernet.Call { return n.ballots.Call(sid) }
 	l.Logger, l.Up, l.Received, l.Loaded, l.Down = n.log, n.linkUp, n.received, n.loaded, n.linkDown
 	l.Hosts, l.Partial = n.hosts, func(link zab.LinkID) { n.events.put(zab.Received{Link: link}) }
@@ -33,8 +33,9 @@ func (n *node) openPorts(ctx context.Context) error {
 	b.Logger, b.Sid, b.Own, b.Lookup = n.log, n.opt.Sid, own.Addrs, n.entries
 	b.Gone = func(sid int64) bool { return len(n.view.lookup(sid)) == 0 && len(n.entries(sid)) > 0 }
 	b.Received, b.Down, b.Failed, b.Hosts = n.notified, n.lost, n.fail, n.hosts
-	b.Token = n.token
-	b.TokenOf = tokenOf
+	b.Token = token
+	b.Sign = sign
+	b.CallerOf = callerOf
 	b.Up = func(sid int64) { n.events.put(zab.Reachable{Sid: sid, Up: true}) }
 	n.ballots, err = peernet.OpenBallots(ctx, b)
 	return err

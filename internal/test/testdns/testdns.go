@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package testdns makes resolvers for tests. They give every name the same records,
-// and send nothing over a network.
+// Package testdns makes resolvers for tests. They send nothing over a network. All but Zone give
+// every name the same records.
 package testdns
 
 import (

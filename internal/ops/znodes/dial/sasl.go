@@ -133,7 +133,7 @@ func (l *Login) useKerberos(entry jaas.Entry) error {
 	l.mechanism = func(ctx context.Context, server string) (zk.Exchange, error) {
 		host, _, err := net.SplitHostPort(server)
 		if canonical {
-			host = kerberos.CanonicalHost(ctx, host)
+			host = kerberos.CanonicalHost(ctx, net.DefaultResolver, host)
 		}
 		return l.tickets.Client(ctx, l.service(host)), err
 	}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peernet
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"syscall"
+	"time"
+)
+
+// A plainError has a text without a name or an address, which anybody may see.
+type plainError string
+
+func (e plainError) Error() string { return string(e) }
+
+const (
+	errNotYet     plainError = "it has not answered yet"
+	errSilent     plainError = "it is connected, and silent"
+	errNoAnswer   plainError = "it accepts connections, and does not answer"
+	errHangsUp    plainError = "it closes the connection without an answer; its log may say why"
+	errEnded      plainError = "the connection has ended"
+	errNoDialBack plainError = "it accepts connections, and does not connect back; its log may say why"
+	errTLS        plainError = "TLS handshake"
+	errSASL       plainError = "SASL"
+)
+
+// A server that looks for a leader repeats its vote after 2 s at the latest, and Apache's after a minute.
+const (
+	silentAfter      = 5 * time.Second
+	plainSilentAfter = 65 * time.Second
+)
+
+// Trouble returns why this server does not hear from sid, or nil if it does. It is meaningful only during an
+// election, since members with a leader need not send anything.
+func (b *Ballots) Trouble(sid int64) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p := b.peers[sid]
+	if p == nil {
+		return errNotYet
+	}
+	var heard *time.Time
+	if p.conn != nil {
+		heard = p.conn.heard.Load()
+	}
+	switch {
+	case heard == nil && p.trouble == nil:
+		return errNotYet
+	case heard == nil:
+		return p.trouble
+	case time.Since(*heard) > plainSilentAfter, time.Since(*heard) > silentAfter && p.conn.caller.Load() != nil:
+		return errSilent
+	}
+	return nil
+}
+
+// endOf describes the end of an election connection.
+func endOf(c *ballot, why error) error {
+	switch {
+	case c.heard.Load() != nil:
+		return fmt.Errorf("%w: %w", errEnded, why)
+	case isTimeout(why):
+		return fmt.Errorf("%w: %w", errNoAnswer, why)
+	}
+	return fmt.Errorf("%w: %w", errHangsUp, why)
+}
+
+func isTimeout(err error) bool {
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
+}
+
+// Summary returns the kind of an error of either port. The text has no name and no address.
+func Summary(err error) string {
+	plain, isPlain := errors.AsType[plainError](err)
+	dns, isDNS := errors.AsType[*net.DNSError](err)
+	switch {
+	case plain == errTLS:
+		return "TLS fails"
+	case plain == errSASL:
+		return "SASL fails"
+	case isPlain:
+		return string(plain)
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "it refuses connections"
+	case isDNS && dns.IsNotFound:
+		return "its name does not exist"
+	case isDNS:
+		return "the name server does not answer for it"
+	case isTimeout(err):
+		return "its address does not answer"
+	case errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH):
+		return "there is no route to it"
+	case errors.Is(err, errStranger):
+		return "another server answers at its address"
+	}
+	return "the connection fails"
+}
