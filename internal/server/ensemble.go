@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -127,6 +128,8 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 	}
 	if start.Action == datadir.Wait {
 		opt.Logger.Warn(start.Problem+". "+start.Remedy, "file", start.File)
+		opt.EmptyWait = fmt.Sprintf("%s. %s. The file's name is %s, and it lies beside the log's version-2",
+			start.Problem, start.Remedy, filepath.Base(start.File))
 	}
 	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))
 	if err := dynamic.Begin(); err != nil {

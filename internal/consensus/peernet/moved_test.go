@@ -74,7 +74,7 @@ func membersAt(hosts ...string) *directory {
 	dir := newDirectory()
 	for i, host := range hosts {
 		sid := int64(i + 1)
-		dir.set(sid, quorum.Member{ID: sid, Addrs: []quorum.Addr{{Host: host, QuorumPort: 2888, ElectionPort: 3888}}})
+		dir.set(sid, quorum.Member{ID: sid, Addrs: []quorum.Addr{{Host: host, QuorumPort: 3888, ElectionPort: 3888}}})
 	}
 	return dir
 }
@@ -146,10 +146,34 @@ func TestConnectionWithoutAnAnswerIsGivenUp(t *testing.T) {
 		high := podAt(t, membersAt(leftHost, "127.0.0.2"), 2, "127.0.0.2", 22, nil)
 		high.Send(1, []byte("vote"))
 		time.Sleep(silentAfter + time.Second)
-		if err := high.Trouble(1); high.Connected(1) || Summary(err) != string(errNoAnswer) {
+		if err := high.Trouble(1, time.Minute); high.Connected(1) || Summary(err) != string(errNoAnswer) {
 			t.Errorf("connected: %t; %v", high.Connected(1), err)
 		}
 	})
+}
+
+func TestWhenAConnectedServerIsSilent(t *testing.T) {
+	for name, c := range map[string]struct {
+		token           Token
+		quiet, electing time.Duration
+		want            error
+	}{
+		"between two votes":               {22, 2 * time.Second, time.Hour, nil},
+		"as the election begins":          {22, time.Hour, time.Second, nil},
+		"paused":                          {22, 6 * time.Second, time.Hour, errSilent},
+		"Apache's, between two votes":     {0, time.Minute, time.Hour, nil},
+		"Apache's, paused before":         {0, 7 * time.Second, 6 * time.Second, errSilent},
+		"Apache's, paused in an election": {0, 2 * time.Minute, time.Hour, errSilent},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			low := podAt(t, membersAt("127.0.0.1", "127.0.0.2"), 1, "127.0.0.1", 11, nil)
+			introduce(t, own(low.Ballots), 2, elsewhere).send(fmt.Sprint(c.token))
+			time.Sleep(c.quiet)
+			if got := low.Trouble(2, c.electing); got != c.want {
+				t.Errorf("%v, want %v", got, c.want)
+			}
+		})
+	}
 }
 
 // A slow name server tells of the move only after the dial to the last address has begun.

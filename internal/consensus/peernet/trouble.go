@@ -19,9 +19,9 @@ const (
 	errNotYet     plainError = "it has not answered yet"
 	errSilent     plainError = "it is connected, and silent"
 	errNoAnswer   plainError = "it accepts connections, and does not answer"
-	errHangsUp    plainError = "it closes the connection without an answer; its log may say why"
+	errHangsUp    plainError = "it closes the connection without an answer, as for a wrong myid, TLS or SASL"
 	errEnded      plainError = "the connection has ended"
-	errNoDialBack plainError = "it accepts connections, and does not connect back; its log may say why"
+	errNoDialBack plainError = "it does not connect back, as when its myid is wrong or it cannot reach this server"
 	errTLS        plainError = "TLS handshake"
 	errSASL       plainError = "SASL"
 )
@@ -33,8 +33,8 @@ const (
 )
 
 // Trouble returns why this server does not hear from sid, or nil if it does. It is meaningful only during an
-// election, since members with a leader need not send anything.
-func (b *Ballots) Trouble(sid int64) error {
+// election, since members with a leader need not send anything. That election has lasted for electing.
+func (b *Ballots) Trouble(sid int64, electing time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p := b.peers[sid]
@@ -50,7 +50,12 @@ func (b *Ballots) Trouble(sid int64) error {
 		return errNotYet
 	case heard == nil:
 		return p.trouble
-	case time.Since(*heard) > plainSilentAfter, time.Since(*heard) > silentAfter && p.conn.caller.Load() != nil:
+	}
+	limit := silentAfter
+	if p.conn.caller.Load() == nil && time.Since(*heard) < electing { // it has answered the first vote
+		limit = plainSilentAfter
+	}
+	if min(time.Since(*heard), electing) > limit {
 		return errSilent
 	}
 	return nil

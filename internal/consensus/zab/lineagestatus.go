@@ -17,6 +17,7 @@ type LineageStatus struct {
 	RestoreDue     bool       // a new ensemble waits only for this server's backup
 	MembersMayMove bool       // it has managed members, and may still move them to its list
 	Waits          string     // why it has no leader, if edited lists of members are the reason
+	MembersWait    string     // why it has no leader, if its managed members are the reason
 	RecoveryWaits  string     // why the recovery that it takes part in has not begun
 
 	// With managed members, the servers that stand in the way of a change; 0: none.

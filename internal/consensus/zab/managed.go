@@ -25,6 +25,7 @@ type managedMembers struct {
 	p      *Peer
 	saved  quorum.DesiredMembers // as in the last Out that had them
 	warnAt time.Duration         // when to log why the server still has no leader; 0: it does not wait
+	waits  string                // why, or ""
 	toldIn int64                 // the last epoch whose leader has got this follower's status
 }
 
@@ -84,6 +85,7 @@ func (m *managedMembers) tick() time.Duration {
 		return never
 	}
 	p := m.p
+	m.waits = ""
 	if p.stage == Broadcast {
 		m.Serves()
 		m.tellLeader()
@@ -158,6 +160,7 @@ func (m *managedMembers) beginToVote() {
 // warnLater logs why the server waits, once the wait has outlasted an ordinary start.
 func (m *managedMembers) warnLater(why string) (wake time.Duration) {
 	p := m.p
+	m.waits = why
 	if m.warnAt == 0 {
 		m.warnAt = p.now + p.opt.sync()/2
 	}
@@ -204,6 +207,7 @@ func (m *managedMembers) describe(s *LineageStatus) {
 	}
 	p := m.p
 	s.MembersMayMove = m.Moves()
+	s.MembersWait = m.waits
 	switch p.role {
 	case proto.Looking:
 		s.Empty = m.isEmpty()

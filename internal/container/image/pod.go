@@ -25,4 +25,7 @@ func (s *Setup) Kubernetes() kube.API {
 	return s.client()
 }
 
-func (s *Setup) client() *kube.Client { return kube.New(s.root+datadir.RecordDir, s.Get) }
+func (s *Setup) client() *kube.Client {
+	s.makeAPI.Do(func() { s.api = kube.New(s.root+datadir.RecordDir, s.Get) })
+	return s.api
+}

@@ -11,8 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"paddock/internal/config"
+	"paddock/internal/container/kube"
 )
 
 // A Setup is a container's environment. The variables of bitnami's and Confluent's images are
@@ -31,6 +33,9 @@ type Setup struct {
 	searched bool              // no variable or key names the data directory
 	noLogs   string            // the layout's separate place for logs, if none were found and nothing names one
 	problems []error
+
+	makeAPI sync.Once
+	api     *kube.Client // one for all requests, since a pause for which Kubernetes asks holds for all
 }
 
 // A source is a key's value, and the variable that it comes from.

@@ -118,7 +118,8 @@ func (s *Setup) AwaitFacts(ctx context.Context, cfg *config.Config, log *slog.Lo
 	if !mayBootstrap || facts.HasWrites() || facts.LacksLogs() { // a start with data never depends on the API server
 		return facts
 	}
-	for said := ""; ; {
+	said := ""
+	for pause := pollEvery; ; pause = min(2*pause, maxProbePause) {
 		facts.Container.Bootstrapped, facts.Container.Unrecordable = s.probeRecord(ctx)
 		if facts.Container.Unrecordable == nil {
 			return facts
@@ -127,10 +128,13 @@ func (s *Setup) AwaitFacts(ctx context.Context, cfg *config.Config, log *slog.Lo
 			said = warning
 			log.Warn(warning)
 		}
-		if !duration.Sleep(ctx, pollEvery) {
+		if !duration.Sleep(ctx, pause) {
 			return facts
 		}
 	}
 }
 
-const pollEvery = 200 * time.Millisecond
+const (
+	pollEvery     = 200 * time.Millisecond
+	maxProbePause = 3 * time.Second // a refused request costs the API server as much as any other
+)

@@ -167,6 +167,7 @@ func (s *Server) Close(ctx context.Context) {
 		}
 	})()
 	s.running.Wait()
+	s.log.endCount(false)
 	if s.rounds != nil {
 		s.rounds.Close()
 	}

@@ -41,11 +41,13 @@ func (c *conn) negotiate(opt *Options, deadline time.Time) bool {
 	return true
 }
 
+const whyNoTLSHandshake = "no TLS handshake while the server has no leader"
+
 // startTLS performs the handshake, and gives the client its certificate's identity.
 func (c *conn) startTLS(opt *TLS, counts *Counts, deadline time.Time) error {
 	if opt.Serving != nil && !opt.Serving() {
 		counts.NotServing.Add(1)
-		return errors.New("no TLS handshake while the server has no leader")
+		return errors.New(whyNoTLSHandshake)
 	}
 	defer counts.Handshakes.Add(-1)
 	if n := counts.Handshakes.Add(1); opt.MaxHandshakes > 0 && n > int64(opt.MaxHandshakes) {

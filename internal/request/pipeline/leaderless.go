@@ -29,7 +29,15 @@ type electing struct {
 	overdue    bool      // handshakes no longer wait
 }
 
-const whyNoLeader = "the server has no leader"
+const (
+	whyNoLeader = "the server has no leader"
+	whyReadOnly = "the server is read-only, the client does not accept that"
+)
+
+// RefusesAll reports whether a connection was closed because the server serves no such client at present.
+func RefusesAll(why string) bool {
+	return why == whyNoLeader || why == whyReadOnly || why == whyDiffers || why == whyLeaderAlone
+}
 
 func (e *electing) connect(c *Client) (ok bool, why string) {
 	if e.overdue {
@@ -97,7 +105,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 	case !ok:
 		return false, why
 	case !c.hello.ReadOnly:
-		return false, "the server is read-only, the client does not accept that"
+		return false, whyReadOnly
 	case p.tree.Shows() > proto.Zxid(p.applied.Load()):
 		return false, "the server is read-only, and its last synchronisation is incomplete"
 	case id != 0 && s == nil && !p.createdHere(id):

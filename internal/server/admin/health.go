@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"paddock/internal/server/ensemble"
 )
 
 // Serving reports whether the server answers clients, if only their reads.
@@ -55,8 +57,14 @@ func (a *Admin) readiness() answer {
 	if err == nil {
 		return word("ready\n")
 	}
-	if errors.Is(err, errFailed) {
-		err = errFailed // the cause names files, and any client may ask
+	// Any client may ask, whatever the whitelist says.
+	text := err.Error()
+	reason, hasDetails := errors.AsType[*ensemble.Reason](err)
+	switch {
+	case errors.Is(err, errFailed):
+		text = errFailed.Error() // the cause names files
+	case hasDetails && a.allows("diag", false): // that word shows the members' addresses too
+		text = reason.Detailed()
 	}
-	return word("not ready: " + err.Error() + "\n")
+	return word("not ready: " + text + "\n")
 }

@@ -57,6 +57,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	opt.Pipeline.Leases().Set(pipeline.Lease{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })
 	d.helpers.Go(d.keepDescribing)
+	d.helpers.Go(d.watchWaits)
 	if names := opt.Ballots.Names; names != nil {
 		d.helpers.Go(func() { names.Keep(d.stop, d.hosts) })
 	}

@@ -28,6 +28,7 @@ type Health struct {
 	DigestStatus  zab.DigestStatus
 	ZxidsLeft     int64 // transactions until this epoch ends
 	LineageStatus zab.LineageStatus
+	Reason        *Reason // why the server does not serve, or nil
 
 	Membership *quorum.Config // the committed one
 	Own        quorum.Member  // this server in it
@@ -44,6 +45,7 @@ type Health struct {
 func (d *Driver) Health() Health {
 	h, s := d.health()
 	h.LineageStatus = d.LineageStatus()
+	h.Reason = d.whyNotServing(s)
 	if h.Shut, h.DigestStatus = d.shut() != nil, d.DigestStatus(); h.Shut {
 		h.Serving, h.ReadOnly = false, false
 	}
@@ -86,15 +88,16 @@ func (d *Driver) health() (Health, zab.Status) {
 }
 
 // Behind returns the reason why this server's tree may be more than limit behind the
-// ensemble's, or nil. Unlike Health, it does not wait for the tree.
+// ensemble's, or nil. That is a *Reason if the server does not serve. Unlike Health, it does not wait for the tree.
 func (d *Driver) Behind(limit time.Duration) error {
-	if err := d.shut(); err != nil {
-		return err
+	s := d.view.current()
+	if reason := d.whyNotServing(s); reason != nil {
+		return reason
 	}
 	v := &d.view
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	s, now := v.status, d.now()
+	now := d.now()
 	heard := map[int64]bool{d.opt.Sid: true}
 	for _, l := range v.learners {
 		if now-l.heard <= limit {
@@ -102,15 +105,7 @@ func (d *Driver) Behind(limit time.Duration) error {
 		}
 	}
 	leads, byOracle := s.Role == proto.Leading, d.opt.Oracle != "" && v.committed.IsPair()
-	switch out := d.LineageStatus().Outside; {
-	case out != "":
-		return fmt.Errorf("it stays out of its ensemble, which has another history: %s", out)
-	case s.Stage != zab.Broadcast && d.LineageStatus().RecoveryWaits != "":
-		return fmt.Errorf("its recovery waits: %s", d.LineageStatus().RecoveryWaits)
-	case s.Stage != zab.Broadcast && d.LineageStatus().Waits != "":
-		return fmt.Errorf("it waits, so that edited lists of members form no second quorum: %s", d.LineageStatus().Waits)
-	case s.Stage != zab.Broadcast:
-		return fmt.Errorf("it is not in sync with a leader (%s)", stateText(s))
+	switch {
 	case d.applier.busy() > limit:
 		return fmt.Errorf("committed transactions have waited more than %v to be applied", limit)
 	case !leads && now-v.heard > limit:

@@ -69,6 +69,7 @@ func (l *listener) reopen() {
 	case err == nil:
 		err = l.links.Listen(own.Addrs)
 	}
+	l.cannotListen.Store(err != nil)
 	if err != nil {
 		const again = time.Second
 		l.log.Error(problem, "err", err, "again_in", again)

@@ -30,6 +30,7 @@ type loop struct {
 	meters  *recorder
 	wake    time.Duration // when the peer needs its next step
 	dialing zab.LinkID    // the dial in progress, or 0
+	dialed  zab.LinkID    // the last dial
 	health  zab.Health    // as the peer knows it
 }
 
@@ -114,6 +115,9 @@ func (l *loop) handle(event zab.Event) {
 			return // a later dial has closed it
 		}
 	case zab.LinkDown:
+		if leader := l.unjoined.Load(); leader != nil && ev.Link == l.dialed {
+			l.noteDial(leader.Sid, ev.Err)
+		}
 		if ev.Link == l.dialing {
 			l.dialing, event = 0, zab.LinkDown{Err: ev.Err}
 		}
@@ -262,4 +266,6 @@ func (l *loop) dial(o *zab.Dial) {
 	} else {
 		l.dialing = l.links.Dial(o.Member, o.Timeout)
 	}
+	l.dialed = l.dialing
+	l.noteDial(o.Leader, nil)
 }

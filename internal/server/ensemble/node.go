@@ -35,6 +35,12 @@ type node struct {
 	lineageStatus atomic.Pointer[zab.LineageStatus]
 	moved         atomic.Int64 // see advanced
 
+	// For the Reason.
+	hasServed    atomic.Bool             // since the start
+	isTwin       atomic.Bool             // see peernet.Ballots.IsTwin
+	cannotListen atomic.Bool             // on the port for learners
+	unjoined     atomic.Pointer[Missing] // the leader that this server has dialled since it last served
+
 	digestStatus atomic.Pointer[zab.DigestStatus]
 	match        pipeline.Match // the last zab.Compared; the applier owns it
 

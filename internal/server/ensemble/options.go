@@ -51,6 +51,9 @@ type Options struct {
 	// is never.
 	ReadOnlyAfter time.Duration
 
+	// EmptyWait says why a server without data does not vote, and after a full stop what ends that. "": it votes.
+	EmptyWait string
+
 	// Oracle is the file that says whether this server may go on without the other of
 	// two voters; "" is none.
 	Oracle string

@@ -67,6 +67,8 @@ func (r *role) become(s zab.Status) {
 
 // serve starts the pipeline as leader or learner of a new epoch.
 func (r *role) serve(s zab.Status) {
+	r.hasServed.Store(true)
+	r.unjoined.Store(nil)
 	n, members, zxid := r.node, r.view.membership(), proto.Zxid(s.Epoch<<32)
 	n.applier.then(0, func() { n.showMembership(members) })
 	if s.Role == proto.Leading {

@@ -98,6 +98,18 @@ func (v *view) await(ctx context.Context, ok func(zab.Status) bool) error {
 	}
 }
 
+func (v *view) current() zab.Status {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.status
+}
+
+func (v *view) roleSince() time.Duration {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.since
+}
+
 // servingEpoch returns the epoch of this server's role, and whether that role serves.
 func (v *view) servingEpoch() (epoch int64, serves bool) {
 	v.mu.Lock()
@@ -241,6 +253,17 @@ func (v *view) hostOf(sid int64) string {
 		}
 	}
 	return ""
+}
+
+func (v *view) hasLearner(sid int64) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, l := range v.learners {
+		if l.sid == sid {
+			return true
+		}
+	}
+	return false
 }
 
 func (v *view) left(link zab.LinkID) {

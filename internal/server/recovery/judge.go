@@ -35,8 +35,8 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	if mail.Taken && h.Serving {
 		return reply{step: answer}
 	}
-	if mail.Taken && mail.Waits != h.LineageStatus.RecoveryWaits {
-		return reply{explain, h.LineageStatus.RecoveryWaits}
+	if mail.Taken && h.Reason != nil && mail.Waits != h.Reason.Detailed() {
+		return reply{explain, h.Reason.Detailed()}
 	}
 	if mail.Taken || !mail.Awaited {
 		return reply{}

@@ -201,7 +201,7 @@ func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
 		go func() {
 			health := func() ensemble.Health { return h }
 			Serve(t.Context(), box, cfg, health, nobody)
-			h.LineageStatus.RecoveryWaits = "the voters [2] may have newer data"
+			h.Reason = &ensemble.Reason{Cause: "the voters [2] may have newer data"}
 			Serve(t.Context(), box, cfg, health, nobody)
 		}()
 		_, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}}, nil, time.Minute)

@@ -44,6 +44,7 @@ func (e *exam) askServer(s *server) {
 		e.askDiag(s)
 	}
 	if s.Mode == "" {
+		s.notReady, _ = e.Redy(e.ctx, s.addr) // Apache's server gives no reason
 		return
 	}
 	if s.Paddock {

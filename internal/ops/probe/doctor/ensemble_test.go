@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
@@ -97,6 +98,16 @@ func TestLeaderThatServesNoClients(t *testing.T) {
 }
 
 const noLeader = "error server .* not in sync with a leader"
+
+func TestServersOwnReasonIsShown(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options("4lw.commands.whitelist=srvr"))
+		e.Start(1)
+		time.Sleep(time.Second)
+		report := newClinic(t, "peers").finds(e.Addr(1), noLeader+".*; server 2: it refuses connections; server 3: it refuses connections")
+		has(t, report, "paddock server recover")
+	})
+}
 
 func TestMemberListsThatDiffer(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {

@@ -25,6 +25,7 @@ func (s *server) state() string {
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
 	reason := "the server serves no clients"
+	cause, remedy, hasRemedy := strings.Cut(s.notReady, ". ")
 	switch {
 	case s.addr == "":
 		reason = "the server has no plain client port: use the flags for TLS"
@@ -33,15 +34,14 @@ func (e *exam) checkState(s *server) {
 		e.find(failure, "server", s, "the server does not answer: %v", s.failed["srvr"]).
 			advise("Start it, and read its log if it stops. If it runs, check the address, the firewall, maxClientCnxns and TLS.")
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
-	case s.role() == "" && s.diag != nil && s.diag.RecoveryWaits != "":
-		cause, remedy, _ := strings.Cut(s.diag.RecoveryWaits, ". ")
-		e.find(failure, "server", s, "its recovery waits: %s", cause).advise(remedy + ".")
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
+	case hasRemedy && !s.staysOut(): // compareLineages names that cause
+		e.find(failure, "server", s, "%s", cause).advise(remedy + ".")
 	case s.role() == "" || s.Mode == "read-only":
 		e.find(failure, "server", s, "the server runs, but is not in sync with a leader").
 			advise("Start a majority of the voters, and correct the other findings. During an election, try again.")
-	case s.notReady != "":
+	case s.notReady != "" && s.Mode != "": // a leader with leaderServes=no has no mode, and no fault
 		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this lasts, check its disk and its network.")
 	}
 	if s.Mode == "" {

@@ -27,12 +27,7 @@ type Status struct {
 func (c Client) Status(ctx context.Context, addrs []string) []Status {
 	all := make([]Status, len(addrs))
 	answers := make([]Srvr, len(addrs))
-	InParallel(len(addrs), func(i int) {
-		all[i], answers[i] = c.StatusOf(ctx, addrs[i])
-		if all[i].Reason == ErrNotServing.Error() {
-			all[i].Reason += c.whyNotServing(ctx, addrs[i])
-		}
-	})
+	InParallel(len(addrs), func(i int) { all[i], answers[i] = c.StatusOf(ctx, addrs[i]) })
 	c.markRivals(ctx, all, answers)
 	return all
 }
@@ -50,13 +45,16 @@ func (c Client) whyNotServing(ctx context.Context, addr string) string {
 func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
 	srvr, err := c.Srvr(ctx, addr)
 	if errors.Is(err, ErrNotServing) {
-		return Status{Addr: addr, State: NotReady, Reason: err.Error()}, srvr
+		return Status{Addr: addr, State: NotReady, Reason: err.Error() + c.whyNotServing(ctx, addr)}, srvr
 	} else if err != nil {
 		return Status{Addr: addr, State: Down, Reason: err.Error()}, srvr
 	}
 	s := Status{Addr: addr, State: NotReady, Mode: srvr.Mode, Zxid: srvr.Zxid.String()}
 	if srvr.Mode == "read-only" {
 		s.Reason = "it has no leader"
+		if srvr.Paddock {
+			s.Reason += c.whyNotServing(ctx, addr)
+		}
 	} else if srvr.Paddock {
 		// A version without the word counts as ready, because it serves.
 		if s.Reason, err = c.Redy(ctx, addr); err != nil && !Refused(err) {

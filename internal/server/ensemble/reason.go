@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"paddock/internal/consensus/peernet"
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/consensus/zab"
+	"paddock/internal/sys/duration"
+	"paddock/proto"
+)
+
+// A Reason is a server's one answer to the question why it does not serve, and what the operator should do.
+type Reason struct {
+	Cause   string    // a clause about the server, without a full stop
+	Missing []Missing // the voters that it does not reach
+	Remedy  string    // whole sentences without the last full stop, or ""
+}
+
+// Missing is a voter with the last error about it.
+type Missing struct {
+	Sid     int64
+	Summary string // has no name and no address
+	Err     error  // nil if Summary says all
+}
+
+// Error returns the answer for anybody who can reach the client port. It names servers only by their ids.
+// The remedy follows the first full stop.
+func (r *Reason) Error() string { return r.text(false) }
+
+// Detailed is Error with the errors themselves, which have names and addresses.
+func (r *Reason) Detailed() string { return r.text(true) }
+
+// oneClause keeps an error in its line and in its sentence.
+var oneClause = strings.NewReplacer("\n", "; ", ". ", "; ")
+
+func (r *Reason) text(detailed bool) string {
+	text := r.Cause
+	for _, m := range r.Missing {
+		text += fmt.Sprintf("; server %d: %s", m.Sid, m.Summary)
+		if detailed && m.Err != nil && m.Err.Error() != m.Summary {
+			text += fmt.Sprintf(" (%.300s)", oneClause.Replace(strings.TrimPrefix(m.Err.Error(), m.Summary+": ")))
+		}
+	}
+	if r.Remedy == "" {
+		return text
+	}
+	return text + ". " + r.Remedy
+}
+
+const adviceDoctor = `If this lasts, run "paddock doctor" with the addresses of all members`
+
+// whyNotServing returns nil if a server with the status s serves. view.mu must not be held.
+func (n *node) whyNotServing(s zab.Status) *Reason {
+	if err := n.shut(); err != nil {
+		return &Reason{Cause: err.Error(), Remedy: adviceDoctor}
+	}
+	guards := n.LineageStatus()
+	if guards.Outside != "" {
+		cause := "it stays out of its ensemble, which has another history: " + guards.Outside
+		return &Reason{Cause: cause, Remedy: strings.TrimSuffix(guards.Remedy, ".")}
+	}
+	if s.Stage == zab.Broadcast {
+		return nil
+	}
+	r := &Reason{Cause: fmt.Sprintf("it is not in sync with a leader (%s)", stateText(s))}
+	if n.opt.StallAfter > 0 && n.disk.hangs(n.opt.StallAfter) { // it then asks no voter, and all would seem silent
+		r.Cause += ": its disk hangs"
+		r.Remedy = "Check the disk. The server goes on when the disk does"
+		return r
+	}
+	if n.isTwin.Load() {
+		r.Cause += fmt.Sprintf(": another server has its id %d, and runs at the address of that id", n.opt.Sid)
+		r.Remedy = "Stop this server, or give it the myid of its own server line"
+		return r
+	}
+	r.Missing = n.missingVoters(s)
+	var wait string // with the remedy after its first sentence
+	switch {
+	case guards.RecoveryWaits != "":
+		r.Cause, wait = "its recovery waits", guards.RecoveryWaits
+	case guards.Waits != "":
+		r.Cause, wait = "it waits, so that edited lists of members form no second quorum", guards.Waits
+	case guards.MembersWait != "":
+		wait = guards.MembersWait
+	case n.opt.EmptyWait != "" && s.Role == proto.Looking && !n.hasServed.Load():
+		wait = n.opt.EmptyWait
+	case s.Role == proto.Leading && n.cannotListen.Load():
+		wait = "its quorum port cannot be opened. Free the port, or correct this server's line: the log has the error"
+	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
+		wait = "too few voters answer. Start those servers, or repair the way to them. " +
+			`Only if they are lost for good, run "` + n.recoverCommand() + `"`
+	}
+	if wait != "" {
+		cause, remedy, _ := strings.Cut(wait, ". ")
+		r.Cause += ": " + cause
+		r.Remedy = remedy
+	}
+	r.Remedy = cmp.Or(r.Remedy, adviceDoctor)
+	return r
+}
+
+func (n *node) recoverCommand() string {
+	if n.opt.State.Managed != nil {
+		return "paddock container recover"
+	}
+	return "paddock server recover"
+}
+
+// isQuorumWithout reports whether the other voters can elect a leader. A proposed membership counts too.
+func (n *node) isQuorumWithout(missing []Missing) bool {
+	present := func(sid int64) bool { return !isMissing(missing, sid) }
+	committed, last := n.view.memberships()
+	return committed.Quorum(present) && last.Quorum(present)
+}
+
+func isMissing(missing []Missing, sid int64) bool {
+	return slices.ContainsFunc(missing, func(m Missing) bool { return m.Sid == sid })
+}
+
+// missingVoters returns the voters that a server with the status s waits for.
+func (n *node) missingVoters(s zab.Status) (missing []Missing) {
+	inRole := n.now() - n.view.roleSince()
+	isLearner := s.Role == proto.Following || s.Role == proto.Observing // which needs only its leader
+	for _, sid := range votersOf(n.view.memberships()) {
+		if sid == n.opt.Sid || isLearner || n.view.hasLearner(sid) {
+			continue
+		}
+		if s.Role == proto.Leading && n.ballots.Connected(sid) {
+			missing = append(missing, Missing{Sid: sid, Summary: "it has not come to this server's quorum port"})
+		} else if err := n.ballots.Trouble(sid, inRole); err != nil {
+			missing = append(missing, Missing{sid, peernet.Summary(err), err})
+		}
+	}
+	// Behind a firewall that closes only the quorum port, every election ends, and the server joins no leader.
+	if leader := n.unjoined.Load(); leader != nil && s.Stage != zab.Synchronization && !isMissing(missing, leader.Sid) {
+		missing = append(missing, *leader)
+	}
+	return missing
+}
+
+func votersOf(committed, last *quorum.Config) []int64 {
+	voters := slices.Concat(committed.Voters(), last.Voters())
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+// noteDial records an attempt to join the leader sid. err is nil as the attempt begins.
+func (n *node) noteDial(sid int64, err error) {
+	if err != nil {
+		n.unjoined.Store(&Missing{sid, "on the quorum port, " + peernet.Summary(err), err})
+	} else if last := n.unjoined.Load(); last == nil || last.Sid != sid {
+		n.unjoined.Store(&Missing{Sid: sid, Summary: "it is elected, and its quorum port has not answered yet"})
+	}
+}
+
+const (
+	watchEvery = time.Second
+	// waitLasts is longer than an election, and than the start of the members of an ensemble one after the other.
+	waitLasts   = 10 * time.Second
+	repeatAfter = time.Minute // the least time between two lines about one wait
+)
+
+// watchWaits logs a wait that lasts as an error, and again when its reason changes. It runs until the driver stops.
+func (n *node) watchWaits() {
+	var waited, loggedAt time.Duration // in steps, so that a pause of the process is no wait
+	var logged string
+	for duration.Sleep(n.stop, watchEvery) {
+		s := n.view.current()
+		if n.whyNotServing(s) == nil {
+			waited, logged = 0, ""
+			n.isTwin.Store(false)
+			continue
+		}
+		waited += watchEvery
+		if s.Role == proto.Looking && waited%waitLasts == 2*watchEvery {
+			n.isTwin.Store(n.ballots.IsTwin(n.stop))
+		}
+		copiesData := s.Stage == zab.Synchronization // which may take long, and has initLimit
+		due := waited >= waitLasts && (logged == "" || waited >= loggedAt+repeatAfter)
+		r := n.whyNotServing(n.view.current())
+		if r != nil && due && !copiesData && r.Error() != logged {
+			logged, loggedAt = r.Error(), waited
+			n.log.Error("this server does not serve: "+r.Detailed(), "for", waited)
+		}
+	}
+}
