@@ -97,7 +97,7 @@ func TestRuleSharesItsRateAndSparesOthers(t *testing.T) {
 	})
 }
 
-// The client sends nothing more, and its answers take ten times its timeout.
+// The client sends nothing more, not even a ping, and its answers take ten times its timeout.
 func TestHeldClientKeepsItsSessionAndItsOrder(t *testing.T) {
 	const timeout, requests = 4 * time.Second, 40
 	for _, role := range []string{"leader", "follower"} {
@@ -110,19 +110,10 @@ func TestHeldClientKeepsItsSessionAndItsOrder(t *testing.T) {
 			}
 			p := newAuthProbe(t, c.Server(sid), timeout)
 			p.flood(requests)
-			for next, pinged := int32(1), time.Now(); next <= requests; {
+			for next := int32(1); next <= requests; next++ {
 				f := p.frame(timeout)
-				switch {
-				case f == nil:
-					t.Fatalf("the connection has ended before answer %d", next)
-				case time.Since(pinged) > timeout/8+time.Millisecond:
-					t.Fatalf("no reply to a ping for %v", time.Since(pinged))
-				case xidOf(f) == proto.XidPing:
-					pinged = time.Now()
-				case xidOf(f) != next || proto.Code(binary.BigEndian.Uint32(f[12:])) != proto.ErrNoNode:
+				if f == nil || xidOf(f) != next || proto.Code(binary.BigEndian.Uint32(f[12:])) != proto.ErrNoNode {
 					t.Fatalf("answer %d is %x", next, f)
-				default:
-					next++
 				}
 			}
 			if code, _ := p.ask(proto.OpSetData, &proto.SetData{Path: "/", Version: -1}); code != proto.OK {
@@ -130,6 +121,88 @@ func TestHeldClientKeepsItsSessionAndItsOrder(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The client has sent more than the server reads ahead, so a ping may be out of sight.
+func TestPingIsPresumedAsLateAsTheClientAllows(t *testing.T) {
+	const timeout, lasts = 8 * time.Second, 20 * time.Second
+	for _, row := range []struct {
+		name, rate  string
+		pingsAtOnce bool
+		longestGap  time.Duration // between two frames, or between two replies to pings
+		most        int
+	}{
+		{"kazoo", "writes=1", false, timeout / 6, 20},
+		{"the Rust crate, which gets other replies", "writes=1", true, lasts, 0},
+		{"the Rust crate, which gets nothing else", "bytes=1", true, timeout / 3, 10},
+	} {
+		runInBubble(t, row.name, func(t *testing.T) {
+			p := newAuthProbe(t, withRule(t, "path:/ "+row.rate, ""), timeout)
+			if row.pingsAtOnce {
+				p.ask(proto.OpPing, &proto.Path{})
+			}
+			go func() {
+				for range 1200 {
+					p.request(proto.OpSetData, &proto.SetData{Path: "/", Data: make([]byte, 10_000), Version: -1})
+				}
+			}()
+			began, last, replies := time.Now(), time.Now(), 0
+			for time.Since(began) < lasts-time.Second {
+				f := p.frame(timeout)
+				if f == nil || time.Since(last) > row.longestGap {
+					t.Fatalf("%x comes %v after the last reply to a ping", f, time.Since(last))
+				}
+				if xidOf(f) == proto.XidPing {
+					last = time.Now()
+					replies++
+				}
+			}
+			if replies > row.most {
+				t.Errorf("%d pings are presumed", replies)
+			}
+		})
+	}
+}
+
+// Each request waits for only 50 ms once it is read.
+func TestBacklogOfARuleIsLogged(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := withRule(t, "path:/app requests=20", "")
+		newAuthProbe(t, s, patience).flood(400)
+		time.Sleep(time.Minute)
+		if len(s.Log.Lines("slow request", "rule=app held=17.")) == 0 {
+			t.Errorf("no line has the time behind other requests:\n%s", s.Log.String())
+		}
+	})
+}
+
+func TestRuleLetsItsSubtreeBeDeleted(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := withRule(t, "path:/app", "")
+		c := servertest.Connect(t, s.Addr())
+		mustCreate(t, c, "/app")
+		for i := range 50 {
+			mustCreate(t, c, fmt.Sprint("/app/", i))
+		}
+		setRule(t, "path:/app writes=1", s)
+		began := time.Now()
+		_, err := c.Multi(t.Context(), zk.CheckOp("/app", -1), zk.DeleteOp("/app/0", -1), zk.DeleteOp("/app/1", -1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.DeleteAll(t.Context(), "/app"); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began); took > 0 {
+			t.Errorf("the deletes take %v", took)
+		}
+		for range 10 {
+			c.Delete(t.Context(), "/app", -1)
+		}
+		if took := time.Since(began); took < 7*time.Second {
+			t.Errorf("ten deletes that fail take only %v", took)
+		}
+	})
 }
 
 func TestHeldClientOfAnIsolatedServerHearsNothingAfterItsExpiry(t *testing.T) {

@@ -24,7 +24,8 @@ type conn struct {
 	transport transport // replaced under mu by the TLS handshake, before any reply
 	secured   *secured  // the transport if it is TLS, or nil
 	client    *pipeline.Client
-	in        input // owned by the reader
+	in        input       // owned by the reader
+	probing   atomic.Bool // Silence has switched keepalive on
 
 	mu       sync.Mutex // held to change the state, and the deadlines with it
 	why      string     // the first reason for closing that is worth a log line
@@ -103,6 +104,18 @@ func (c *conn) decode(data []byte, use func([]byte)) error {
 		return c.secured.decrypt(data, use)
 	}
 	use(data)
+	return nil
+}
+
+// socketReader returns nil unless the socket can be read without blocking.
+func (c *conn) socketReader() *sock.Reader {
+	plain := c.transport
+	if c.secured != nil {
+		plain = c.secured.transport
+	}
+	if d, ok := plain.(*direct); ok {
+		return d.reader
+	}
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"paddock/internal/request/pipeline"
 	"paddock/internal/sys/sock"
 )
 
@@ -35,7 +36,11 @@ func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bo
 		c.beginClose(err.Error())
 		return nil, false
 	}
-	if !c.readFirst(size, opt) {
+	if !c.readFirst(min(size, pipeline.FreeInput), opt) {
+		return nil, false
+	}
+	if size > pipeline.FreeInput { // a handshake has 49 bytes, and no budget counts a connection without a session
+		c.beginClose(fmt.Sprintf("a first frame of %d bytes is too long for a handshake", size-4))
 		return nil, false
 	}
 	frame, rest := c.in.partial[4:size], c.in.partial[size:]

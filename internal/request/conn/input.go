@@ -6,15 +6,22 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+
+	"paddock/internal/request/pipeline"
 )
 
 // input splits a connection's bytes into frames. A frame is a four-byte length
 // and that many bytes. An idle connection's input holds no memory.
 type input struct {
 	limit   int     // of a frame's length
-	granted int     // the length of one frame above limit whose memory is reserved, or 0
+	granted int     // the length of one frame whose memory is reserved, or 0
 	partial []byte  // the start of a frame that has not fully arrived
 	buf     *buffer // for the plain loop to read into
+
+	// These follow partial, in this order. See ahead.go.
+	rest       []byte   // of the bytes that are being served
+	ahead      [][]byte // were read ahead
+	aheadBytes int
 }
 
 // buffer has the size of the largest TLS record.
@@ -76,14 +83,21 @@ func (in *input) complete(data []byte) (frame, rest []byte, err error) {
 			return nil, data, err
 		}
 		n := min(size-len(in.partial), len(data))
+		if in.granted == 0 {
+			n = min(n, pipeline.FreeInput-len(in.partial))
+		}
+		if n <= 0 {
+			return nil, data, unreservedError(size - 4)
+		}
 		if need := len(in.partial) + n; need > cap(in.partial) {
-			room := min(2*need, size) // memory follows what has arrived, so a length alone costs nothing
+			room := min(2*need, size, pipeline.FreeInput) // memory follows what has arrived, so a length alone costs nothing
 			if in.granted > 0 {
 				room = size // steps would take twice what is reserved
 			}
 			in.partial = append(make([]byte, 0, room), in.partial...)
 		}
-		in.partial, data = append(in.partial, data[:n]...), data[n:]
+		in.partial = append(in.partial, data[:n]...)
+		data = data[n:]
 	}
 }
 
@@ -98,6 +112,13 @@ func (in *input) frameSize(b []byte) (int, error) {
 		return 0, lengthError{n, in.limit}
 	}
 	return 4 + n, nil
+}
+
+// An unreservedError is the length of a frame that needs memory of the budget before more of it is kept.
+type unreservedError int
+
+func (e unreservedError) Error() string {
+	return fmt.Sprintf("no memory for a frame of %d bytes", int(e))
 }
 
 // A lengthError is the length of a frame that is negative or too long.

@@ -18,29 +18,52 @@ func (c *conn) serveInput(r *pipeline.Reader, data []byte) {
 	}
 }
 
-// serveData is like serveInput for bytes that are decoded.
+// serveData is like serveInput for bytes that are decoded. It also serves all that is read ahead meanwhile.
 func (c *conn) serveData(r *pipeline.Reader, data []byte) {
+	c.servePiece(r, data)
+	for len(c.in.ahead) > 0 {
+		c.Flush()
+		c.servePiece(r, c.takeAhead())
+	}
+}
+
+func (c *conn) servePiece(r *pipeline.Reader, data []byte) {
 	for len(data) > 0 && !c.closing.Load() && !c.client.Gone() {
 		frames, rest, err := c.in.split(data)
+		c.in.rest = rest
+		if c.in.granted > 0 {
+			c.client.FrameArrives(len(data), len(frames) > 0)
+		}
 		if len(frames) > 0 {
 			r.Serve(c.client, frames)
 			c.in.granted = 0
 		}
-		if err != nil && !c.grant(r, err) && !c.client.Gone() {
-			c.Hangup(err.Error())
+		if err != nil {
+			c.reserve(r, err)
 		}
 		data = rest
 	}
+	c.in.rest = nil
 }
 
-// grant reports whether the frame that split has refused with err may be read after all, as a large batch.
-func (c *conn) grant(r *pipeline.Reader, err error) bool {
-	e, ok := errors.AsType[lengthError](err)
-	if !ok || e.length < 0 || c.client.Gone() || !r.ReserveFrame(c.client, e.length) {
-		return false
+// reserve gets the memory for the frame that split has refused with err, or ends the connection. A frame
+// above the limit may be a large batch.
+func (c *conn) reserve(r *pipeline.Reader, err error) {
+	var start []byte
+	var length int
+	switch e := err.(type) {
+	case unreservedError:
+		start = c.in.partial[4:]
+		length = int(e)
+	case lengthError:
+		length = e.length
 	}
-	c.in.granted = e.length
-	return true
+	granted := length > 0 && !c.client.Gone() && r.ReserveFrame(c.client, start, length)
+	if granted {
+		c.in.granted = length
+	} else if !c.client.Gone() {
+		c.Hangup(err.Error())
+	}
 }
 
 // whyEnded returns what to log about an input that has ended with err, or "".

@@ -38,7 +38,7 @@ func newSecured(plain transport, tcp net.Conn, first []byte, config *tls.Config)
 }
 
 // decrypt calls use with the content of the records that data completes. It does
-// not block or retain data. The first call must have no data: it yields what arrived
+// not block or retain data, and use may call it again. The first call must have no data: it yields what arrived
 // with the handshake. The error is io.EOF if the peer has ended its stream.
 func (s *secured) decrypt(data []byte, use func([]byte)) error {
 	if len(data) > 0 {
@@ -56,6 +56,7 @@ func (s *secured) decrypt(data []byte, use func([]byte)) error {
 	}
 	s.records.in = nil
 	switch {
+	case s.readErr != nil:
 	case err != errDrained:
 		s.readErr = explain(err)
 	case s.records.flooded():

@@ -93,15 +93,11 @@ func (s *service) answer(c *conn, decoded, data []byte) {
 // readInRounds lends c to the rounds until it is shut or a read fails. It returns
 // nil at once if they cannot read c.
 func (s *service) readInRounds(c *conn) error {
-	plain := c.transport
-	if c.secured != nil {
-		plain = c.secured.transport
-	}
-	d, ok := plain.(*direct)
-	if !ok || s.rounds == nil {
+	socket := c.socketReader()
+	if socket == nil || s.rounds == nil {
 		return nil
 	}
-	err := s.rounds.Read(d.reader, c, c.shut)
+	err := s.rounds.Read(socket, c, c.shut)
 	if errors.Is(err, rounds.ErrNotAdded) {
 		s.log.limited(slog.LevelWarn, "a connection is read by a goroutine of its own", "peer", c.client.Peer, "err", err)
 		return nil

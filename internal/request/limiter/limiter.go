@@ -2,7 +2,8 @@
 
 // Package limiter applies the rules of the keys limit.NAME on one server
 // (docs/internals/decisions/0023-limits-make-requests-wait.md). It decides which connections have a
-// place, and when a request may pass. It never blocks, and gets the time from its caller.
+// place, and when a request may pass. A Budget decides the same by memory. The package never blocks, and
+// gets the time from its caller.
 package limiter
 
 import (
@@ -43,6 +44,7 @@ type Match struct {
 
 	byIdentity []*rule
 	byPath     []*rule
+	rules      int // in force, whether they match or not
 }
 
 // Refusal names a rule that has no place for a connection. The zero value is none.
@@ -145,7 +147,7 @@ func (l *Limiter) Leave(c *Conn) {
 // place sets the match of a connection that has no places. It takes a place in all rules of the
 // connection's identities, or in none. l.mu is held.
 func (l *Limiter) place(c *Conn) Refusal {
-	var m Match
+	m := Match{rules: len(l.rules)}
 	for _, r := range l.rulesFor(c.ids) {
 		if r.Who.Scheme == limit.Path {
 			m.byPath = append(m.byPath, r)

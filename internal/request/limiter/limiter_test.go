@@ -206,3 +206,50 @@ func TestPlaces(t *testing.T) {
 	r.Join(closed, 6, identities(here), nil)
 	want("a new session after a close during the handshake", 0, Refusal{}, "")
 }
+
+func TestDeletesPassTheRuleOfASubtree(t *testing.T) {
+	deletion := Request{Paths: slices.Repeat([]string{"/a"}, 100), Write: true, Deletes: true, Bytes: 10}
+	m := newRig(t, "path:/a writes=1 requests=1").join(1).Match()
+	m.Ticket(write("/a")).Pass(0)
+	if m.Ticket(write("/a")).Pass(0) == 0 {
+		t.Fatal("no write waits")
+	}
+	for range 3 {
+		if wait := m.Ticket(deletion).Pass(0); wait > 0 {
+			t.Errorf("a delete waits for %v", wait)
+		}
+	}
+	m.Ticket(deletion).Failed()
+	if m.Ticket(deletion).Pass(0) == 0 {
+		t.Error("a delete passes right after one that has failed")
+	}
+
+	m = newRig(t, "ip:10.0.0.1 writes=1").join(1, "ip:10.0.0.1").Match()
+	m.Ticket(deletion).Pass(0)
+	if at := passAt(m.Ticket(deletion), 0); at != 100*time.Second {
+		t.Errorf("under the rule of its identity the next delete passes at %v", at)
+	}
+}
+
+func TestClosingSessionsShareTheUnusedRate(t *testing.T) {
+	m := newRig(t, "path:/a writes=1").join(1).Match()
+	passing := func(now time.Duration) (n int) {
+		for ; ; n++ {
+			ticket := m.Ticket(write("/a"))
+			ticket.Close()
+			if ticket.Pass(now) > 0 {
+				ticket.Cancel()
+				return n
+			}
+		}
+	}
+	if n := passing(0); n != 1+creditSeconds {
+		t.Errorf("%d requests pass at first", n)
+	}
+	if at := passAt(m.Ticket(write("/a")), 0); at != time.Second {
+		t.Errorf("another client's request passes at %v", at)
+	}
+	if n := passing(11 * time.Second); n != 10 {
+		t.Errorf("%d requests pass after 10 s more", n)
+	}
+}

@@ -15,6 +15,7 @@ type rule struct {
 	limit.Rule
 	counts  *counts
 	buckets [measures]*bucket // nil where the rule has no rate
+	frames  Budget            // see Ticket.Budget
 
 	// places has the connections of the rule's identity, by session; guarded by Limiter.mu. A client
 	// that reconnects takes over the place of its old connection, which may not be closed yet.
@@ -47,6 +48,8 @@ func newRule(spec limit.Rule, counts *counts) *rule {
 	}
 	return r
 }
+
+func (r *rule) hasRate() bool { return r.buckets != [measures]*bucket{} }
 
 func (r *rule) eachBucket(yield func(*bucket) bool) {
 	for _, b := range r.buckets {

@@ -9,20 +9,39 @@ import (
 	"time"
 )
 
+// signal wakes the goroutine that waits for a Ticket or a Claim.
+type signal chan struct{}
+
+func newSignal() signal { return make(signal, 1) }
+
+// Wake makes Woken ready. It never blocks.
+func (s signal) Wake() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+// Woken is ready when another call of Pass is due.
+func (s signal) Woken() <-chan struct{} { return s }
+
 // Request is what the rules need to know of a request.
 type Request struct {
-	Paths []string // one for each step of a multi
-	Write bool
-	Bytes int
+	Paths   []string // one for each step of a multi
+	Write   bool
+	Deletes bool // it is a write that only deletes
+	Bytes   int
 }
 
 // Ticket takes one request through the rates of all its rules, one after the other. It holds
 // nothing while it waits, so rules that overlap cannot block each other. Only the goroutine that
-// serves the request calls Pass and Cancel.
+// serves the request calls Pass, Cancel, Close and WaitedBehind.
 type Ticket struct {
-	shares []share
-	woken  chan struct{}
-	waited time.Duration
+	signal
+	shares  []share
+	rules   int // in force
+	waited  time.Duration
+	closing bool
 
 	// The rate that the request has reached.
 	share   int
@@ -35,6 +54,7 @@ type Ticket struct {
 type share struct {
 	rule   *rule
 	costs  [measures]int
+	free   bool // the costs are due only if the request fails
 	waited time.Duration
 }
 
@@ -52,13 +72,15 @@ func (m *Match) Ticket(q Request) *Ticket {
 			}
 		}
 		if steps > 0 {
-			shares = append(shares, newShare(r, q, steps))
+			s := newShare(r, q, steps)
+			s.free = q.Deletes // or the rule for a leak would hold up whoever removes it
+			shares = append(shares, s)
 		}
 	}
 	if shares == nil {
 		return nil
 	}
-	return &Ticket{shares: shares, woken: make(chan struct{}, 1)}
+	return &Ticket{signal: newSignal(), shares: shares, rules: m.rules}
 }
 
 func newShare(r *rule, q Request, steps int) share {
@@ -100,7 +122,11 @@ func (t *Ticket) passRule(s *share, now time.Duration) (wait time.Duration) {
 		if b == nil || cost == 0 {
 			continue
 		}
-		if wait := b.take(t, cost, now); wait > 0 {
+		if s.free {
+			cost = 0
+		}
+		wait := b.take(t, cost, now)
+		if wait > 0 {
 			return wait
 		}
 	}
@@ -110,25 +136,47 @@ func (t *Ticket) passRule(s *share, now time.Duration) (wait time.Duration) {
 // Cancel gives up a request for which Pass has returned a wait.
 func (t *Ticket) Cancel() { t.shares[t.share].rule.buckets[t.measure].leave(t) }
 
-// Wake makes Woken ready. It never blocks.
-func (t *Ticket) Wake() {
-	select {
-	case t.woken <- struct{}{}:
-	default:
-	}
-}
+// Close says that the end of the session follows the request. The request may then pass on credit.
+func (t *Ticket) Close() { t.closing = true }
 
-// Woken is ready when another call of Pass is due.
-func (t *Ticket) Woken() <-chan struct{} { return t.woken }
+// WaitedBehind adds the time that the request has spent behind held requests of its connection.
+func (t *Ticket) WaitedBehind(d time.Duration) { t.waited += d }
 
 // Answered charges the bytes of the answer. The next requests of the rules wait for that debt.
 func (t *Ticket) Answered(size int) {
 	for _, s := range t.shares {
 		s.rule.counts.passed[bytes].Add(int64(size))
 		if b := s.rule.buckets[bytes]; b != nil {
-			b.charge(size)
+			b.charge(size, t.closing)
 		}
 	}
+}
+
+// Failed charges a write that was free, since it has deleted nothing. A multi ends at the step that
+// fails, so it counts as one.
+func (t *Ticket) Failed() {
+	for _, s := range t.shares {
+		for m, cost := range [measures]int{requests: 1, writes: 1, bytes: s.costs[bytes]} {
+			if b := s.rule.buckets[m]; b != nil && s.free {
+				b.charge(cost, t.closing)
+			}
+		}
+	}
+}
+
+// Budget returns the budget for the request's frame, or nil if no rate holds the request. Each rule has
+// its own, so that the frames which wait for one rule take no memory from other clients. parts is the
+// number of these budgets. t may be nil.
+func (t *Ticket) Budget() (b *Budget, parts int) {
+	if t == nil {
+		return nil, 0
+	}
+	for _, s := range t.shares {
+		if !s.free && s.rule.hasRate() {
+			b = &s.rule.frames
+		}
+	}
+	return b, t.rules
 }
 
 // Waited returns how long a request has waited before it passed. t may be nil.

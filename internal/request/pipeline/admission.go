@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paddock/internal/request/limiter"
-	"paddock/internal/request/reply"
 	"paddock/proto"
 )
 
@@ -30,9 +29,9 @@ type admission struct {
 	terms atomic.Pointer[terms]
 	rules limiter.Limiter
 
-	outstanding gauge         // writes and syncs in flight
-	largeBytes  atomic.Int64  // of the large writes among them
-	largeFrames *reply.Budget // see Reader.ReserveFrame
+	outstanding gauge        // writes and syncs in flight
+	largeBytes  atomic.Int64 // of the large writes among them
+	input       inputBudget
 }
 
 // terms are the options that SetLimits replaces. Read them here, not in Options.
@@ -46,16 +45,16 @@ type terms struct {
 
 // clientAdmission is what admission knows of one client. Any goroutine may use it.
 type clientAdmission struct {
-	rules      limiter.Conn
-	frameBytes atomic.Int64 // its part of admission.largeFrames
-	admitted   atomic.Bool  // a request has passed the rules
-	blocked    atomic.Bool  // its reader waits for writes to be committed
-	overtaken  atomic.Bool  // a transaction of another came between two of its own; letOthersPass clears it
+	rules     limiter.Conn
+	input     clientInput
+	heard     atomic.Int64 // touchIfHeard has counted all that arrived before this time
+	admitted  atomic.Bool  // a request has passed the rules
+	blocked   atomic.Bool  // its reader waits for writes to be committed
+	overtaken atomic.Bool  // a transaction of another came between two of its own; letOthersPass clears it
 }
 
 func (a *admission) init(opt *Options) {
 	a.outstanding.fallen.L = &a.outstanding.mu
-	a.largeFrames = reply.NewBudget(batchShares * int64(opt.MaxBatch))
 	a.set(opt)
 }
 
@@ -105,6 +104,9 @@ func (a *admission) uncount(list ...*request) {
 	for _, r := range list {
 		if r.large > 0 {
 			a.largeBytes.Add(-int64(r.large))
+		}
+		if r.claim != nil {
+			r.claim.Cancel()
 		}
 		if r.counted {
 			n++

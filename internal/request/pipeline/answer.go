@@ -201,6 +201,9 @@ func (c *Client) answerWithoutRecord(v *viewer, q *call) {
 	switch {
 	case code != proto.OK:
 		c.auditUnapplied(q, audit.Failure)
+		if q.ticket != nil {
+			q.ticket.Failed()
+		}
 	case q.row.kind == kindSetWatches:
 		code = c.setWatches(v, q)
 		if code == proto.ErrQuotaExceeded { // no client reads this answer, so it would miss its events in silence
@@ -255,7 +258,7 @@ func (s *shared) endLocal(local *session.Session) {
 	}
 }
 
-// stalledAfter is how long a client may read nothing while others wait for its memory.
+// stalledAfter is how long a client may read or send nothing while others wait for its memory.
 const stalledAfter = 3 * time.Second
 
 // reserve waits for what the call needs. It reports false if the reply is no longer wanted.
@@ -282,7 +285,7 @@ func (c *Client) keepWaiting() bool {
 	if c.srv.closed.Load() || c.detached.Load() || c.revoked.Load() || !c.link.Alive() {
 		return false
 	}
-	c.touch(c.srv.now()) // its pings are not read meanwhile
+	c.touchIfHeard() // its pings are not read meanwhile
 	return true
 }
 

@@ -125,6 +125,9 @@ func (p *Pipeline) apply(w tree.Writer, it *item, now time.Duration) {
 	case r == nil:
 		return
 	case queued:
+		if r.ticket != nil && !succeeded(t) {
+			r.ticket.Failed()
+		}
 		if !c.complete(r, &a.viewer, t.Zxid, code, a.record, now) {
 			return
 		}

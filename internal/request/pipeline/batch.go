@@ -42,13 +42,6 @@ const (
 	oversizeKept           = 4 << 10 // bytes of a refused write, for its path in the logs
 )
 
-// releaseFrame ends the reservation of ReserveFrame, if there is one.
-func (c *Client) releaseFrame() {
-	if c.admission.frameBytes.Load() > 0 {
-		c.srv.admission.largeFrames.Release(c.admission.frameBytes.Swap(0))
-	}
-}
-
 // checkSize refuses a request that only a batch may be as long as. A write must never pass: no
 // other server could read it from the log. ClickHouse knows one limit for all requests, and would
 // lose its session with the connection, so a write gets an error. It reports false if it has

@@ -210,12 +210,12 @@ func TestReserveFrame(t *testing.T) {
 			w.discover()
 			clients = append(clients, w)
 		}
-		if w := clients[0]; plain.reader.ReserveFrame(plain.c, testLimit) || w.reader.ReserveFrame(w.c, testLimit+1) {
+		if w := clients[0]; plain.reader.ReserveFrame(plain.c, nil, testLimit) || w.reader.ReserveFrame(w.c, nil, testLimit+1) {
 			t.Fatal("a frame of another client, or above the limit, is granted")
 		}
 		for _, w := range clients {
 			go func() {
-				if w.reader.ReserveFrame(w.c, testLimit) {
+				if w.reader.ReserveFrame(w.c, nil, testLimit) {
 					granted.Add(1)
 				}
 			}()

@@ -37,6 +37,9 @@ func (l *idleLink) Hangup(string) {}
 func (l *idleLink) Last(string)   {}
 func (l *idleLink) Alive() bool   { return true }
 
+func (l *idleLink) Silence(time.Duration) time.Duration { return 0 }
+func (l *idleLink) ReadAhead() Backlog                  { return Backlog{Whole: true} }
+
 // memoryLog commits on demand.
 type memoryLog struct {
 	entries   storage.Batch

@@ -40,6 +40,8 @@ type shared struct {
 
 	slowLines, heldLines, oversizeLines logging.Limiter
 
+	applied atomic.Int64 // zxid of the last batch that was applied
+
 	paused  atomic.Bool // an election runs, and reads wait
 	loading atomic.Bool // the tree is being replaced, so a view may take long
 	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
@@ -100,6 +102,7 @@ type Client struct {
 	timeoutMs int32
 	readOnly  bool // a server without a quorum accepted it
 	session   *session.Session
+	greeted   time.Duration // when the handshake was answered
 	ready     chan struct{}
 
 	// A connection ends in up to three steps: readerState.gone, and these two.
@@ -120,12 +123,12 @@ type Client struct {
 
 // readerState is the part of a Client that its reader owns.
 type readerState struct {
-	gone          bool // no more frames are served
-	wroteMuch     bool // its last write was above WritingMax
-	spoke         bool // it has sent a request
-	keeperForm    bool // its multiReads have Keeper's form
-	heldSincePing time.Duration
-	login         login
+	gone       bool // no more frames are served
+	wroteMuch  bool // its last write was above WritingMax
+	spoke      bool // it has sent a request
+	keeperForm bool // its multiReads have Keeper's form
+	held       heldState
+	login      login
 }
 
 // applierState is the part of a Client that the applier owns.

@@ -111,6 +111,9 @@ func (k *link) Hangup(string) { k.Flush() }
 func (k *link) Last(string)   {}
 func (k *link) Alive() bool   { return true }
 
+func (k *link) Silence(time.Duration) time.Duration { return 0 }
+func (k *link) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
+
 // FuzzServe has one session send arbitrary frames, as fast as they can be
 // served. Whatever they are: every reply is a whole frame, every transaction
 // can be read back, and the log makes the same tree again.

@@ -16,7 +16,7 @@ import (
 //	gate               for                waits for, or checks
 //
 //	Before the request is decoded, in package conn and in Serve:
-//	ReserveFrame       a large batch      the memory for its frame
+//	ReserveFrame       a large frame      the memory for it (input.go)
 //	awaitReading       all                its client to read earlier replies
 //
 //	In admit:
@@ -47,23 +47,22 @@ func (r *Reader) wait(c *Client, block func()) {
 	block()
 }
 
-// ReserveFrame is called for a frame of n bytes that is longer than Options.MaxRequest, before it
-// is read. It waits for the memory, and reports whether the client may send the frame. The next
-// call of Serve must begin with that frame.
-func (r *Reader) ReserveFrame(c *Client, n int) bool {
-	if !c.reader.keeperForm || n > r.p.opt.MaxBatch {
+// ReserveFrame is called for a frame of n bytes before more than FreeInput of it are kept, which are start. For
+// a frame above Options.MaxRequest it is called at once. It waits for the memory, and reports whether
+// the client may send the frame. The next call of Serve must begin with that frame.
+func (r *Reader) ReserveFrame(c *Client, start []byte, n int) bool {
+	claim := c.claimFrame(start, n)
+	if claim == nil {
 		return false
 	}
-	budget := r.p.admission.largeFrames
-	ok := budget.TryReserve(int64(n))
-	if !ok {
-		r.wait(c, func() { ok = budget.Reserve(int64(n), c.keepWaiting) })
+	if c.out.Crowded() { // or it would wait in Serve, with the memory
+		r.awaitReading(c)
 	}
-	if !ok {
-		r.disconnect(c, "")
+	if !r.hold(c, claim) {
 		return false
 	}
-	c.admission.frameBytes.Store(int64(n))
+	c.admission.input.dueBy.Store(int64(r.p.now() + stalledAfter))
+	c.admission.input.frame.Store(claim)
 	return true
 }
 
@@ -139,32 +138,59 @@ func (r *Reader) passRules(c *Client, q *call, m *limiter.Match) bool {
 		r.disconnect(c, "")
 		return false
 	}
-	q.ticket = r.ticket(q, m)
-	return q.ticket == nil || r.hold(c, q)
+	if q.row.slow(q.body) {
+		r.yield()
+	}
+	if q.row == keeperMultiRead {
+		q.decodeMembers(r.p.opt.MaxRecord) // for its paths; dispatch reports an error
+	}
+	q.ticket = q.newTicket(m, r.p.opt.MaxRecord)
+	if q.ticket == nil {
+		return true
+	}
+	q.ticket.WaitedBehind(c.waitedBehind(q))
+	if !r.hold(c, q.ticket) {
+		return false
+	}
+	if q.ticket.Waited() > 0 {
+		// The request counts as received only now. The wait is not the server's latency, and a
+		// check of the lease at the earlier time could answer for a session that has expired.
+		q.received = r.p.now()
+	}
+	return true
 }
 
-// hold waits until a request's ticket passes.
-func (r *Reader) hold(c *Client, q *call) bool {
-	p, t := r.p, q.ticket
+// A waiter is a limiter.Ticket or a limiter.Claim.
+type waiter interface {
+	Pass(now time.Duration) (wait time.Duration)
+	Wake()
+	Woken() <-chan struct{}
+	Cancel()
+}
+
+// hold waits until w passes. held.go says what happens to the client meanwhile.
+func (r *Reader) hold(c *Client, w waiter) bool {
+	p, h := r.p, &c.reader.held
 	for {
+		if t, ok := w.(*limiter.Ticket); ok && h.closing {
+			t.Close()
+		}
 		began := p.now()
-		wait := t.Pass(began)
+		wait := w.Pass(began)
 		if wait == 0 {
 			return true
 		}
-		if !r.keepHeld(c, began) {
-			t.Cancel()
+		r.wait(c, func() {
+			stop := p.opt.Scheduler.AfterFunc(min(wait, c.lookPeriod()-h.sinceLook), w.Wake)
+			defer stop()
+			<-w.Woken()
+		})
+		h.behind = true
+		h.sinceLook += p.now() - began
+		if !r.keepHeld(c, w) {
+			w.Cancel()
 			return false
 		}
-		r.wait(c, func() {
-			stop := p.opt.Scheduler.AfterFunc(min(wait, c.heldPingPeriod()-c.reader.heldSincePing), t.Wake)
-			defer stop()
-			<-t.Woken()
-		})
-		// The request counts as received only now. The wait is not the server's latency, and a
-		// check of the lease at the earlier time could answer for a session that has expired.
-		q.received = p.now()
-		c.reader.heldSincePing += q.received - began
 	}
 }
 
@@ -176,7 +202,12 @@ func (r *Reader) checkSession(c *Client, q *call) bool {
 		r.disconnect(c, "")
 		return false
 	}
-	c.touch(q.received)
+	if c.reader.held.behind {
+		justHeard := c.touchIfHeard()
+		c.reader.held.behind = !justHeard
+	} else {
+		c.touch(q.received)
+	}
 	if c.lapsed(c.session, q.received) {
 		r.disconnect(c, whyLapsed)
 		return false
@@ -295,6 +326,7 @@ func (r *Reader) reserveReply(c *Client, rest *leftover) bool {
 		return true
 	}
 	r.wait(c, func() { rest.reserve(c) })
+	c.reader.held.behind = true
 	if rest.reserved == 0 {
 		r.disconnect(c, "")
 		return false

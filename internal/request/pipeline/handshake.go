@@ -67,7 +67,8 @@ func (p *Pipeline) Detach(c *Client) {
 	}
 	c.out.Discard()
 	p.admission.rules.Leave(&c.admission.rules)
-	c.releaseFrame()
+	c.admission.input.releaseFrame()
+	c.KeepsAhead(0)
 	if c.Session() != nil {
 		p.endUnusedSession(c)
 		p.mu.Lock()
@@ -159,6 +160,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 		old.revoke()
 	}
 	c.session, c.hello.Passwd = s, nil
+	c.greeted = p.now()
 	s.Adrift.Store(false)
 	p.sessions.SetHost(s, c.PeerIP)
 	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"paddock/internal/request/pipeline"
 	"paddock/jute"
@@ -117,6 +118,9 @@ func (c *client) Flush() {
 func (c *client) Hangup(string)   { c.Flush(); c.disconnected.Store(true) }
 func (c *client) Last(why string) { c.Hangup(why) }
 func (c *client) Alive() bool     { return !c.gaveUp.Load() }
+
+func (c *client) Silence(time.Duration) time.Duration { return 0 }
+func (c *client) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
 
 // serve hands the server requests in one packet. Its writes are not proposed yet.
 func (c *client) serve(list ...request) {

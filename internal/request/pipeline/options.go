@@ -64,7 +64,7 @@ type Options struct {
 	Limits
 	Rules    []limit.Rule // limits by subtree or identity
 	OutLimit int          // bytes that may wait for one client, and of the reply to Apache's multiRead; 0 is no limit
-	OutSum   int          // bytes of large replies for all clients together; likewise
+	OutSum   int          // bytes of large replies for all clients together, and as many of requests; likewise
 
 	ContainerPeriod  time.Duration // between sweeps for containers and TTL znodes
 	ContainerMax     int           // removals a minute
@@ -89,6 +89,20 @@ type Link interface {
 	Last(why string)
 	// Alive reports whether the peer is still connected, without reading from it.
 	Alive() bool
+	// Silence returns for how long neither a byte nor a TCP acknowledgement has arrived, or 0 if the system
+	// does not say. From the first call on, the system asks a silent peer for an acknowledgement in each period.
+	Silence(period time.Duration) time.Duration
+	// ReadAhead reads what has arrived, as far as Client.KeepsAhead allows. Only the client's Reader
+	// calls it, from within Serve or ReserveFrame.
+	ReadAhead() Backlog
+}
+
+// Backlog is the input of a connection that has not been passed to Serve yet.
+type Backlog struct {
+	Pieces  [][]byte // the first begins with a frame; they are valid until the Reader goes on
+	Whole   bool     // the peer has sent no more
+	Ended   bool     // and never will
+	Flowing bool     // more may arrive at once
 }
 
 // Replicator makes transactions durable on a quorum.

@@ -20,9 +20,7 @@ type Pipeline struct {
 	nextSession atomic.Int64
 	stops       []func() // of the periodic tasks
 
-	applied atomic.Int64 // zxid of the last batch that was applied
-	flight  flight
-
+	flight     flight
 	comparison Comparison
 
 	// Only the applier uses these.

@@ -38,6 +38,8 @@ type Reader struct {
 	viewer viewer
 	writes []*request
 	bytes  int // of writes
+
+	unserved []byte // the frames of this call of Serve that follow the current one
 }
 
 // NewReader returns a Reader. w is nil for a goroutine that reads only one connection.
@@ -52,9 +54,7 @@ func (p *Pipeline) NewReader(w Worker) *Reader {
 // does not keep frames. The caller then flushes the client's replies, and calls Propose
 // before it waits for more.
 func (r *Reader) Serve(c *Client, frames []byte) {
-	defer r.viewer.report(&r.p.shared)
-	defer r.viewer.close()
-	defer c.releaseFrame()
+	defer r.endServe(c)
 	r.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
 	now := r.p.now()
 	for n := 0; len(frames) > 0 && !c.reader.gone; n++ {
@@ -68,6 +68,7 @@ func (r *Reader) Serve(c *Client, frames []byte) {
 		c.stats.received.Add(1)
 		var frame []byte
 		frame, frames = cutFrame(frames)
+		r.unserved = frames
 		if len(frame) < headerLen {
 			r.disconnect(c, fmt.Sprintf("frame of %d bytes is too short for a request", len(frame)))
 			return
@@ -80,6 +81,13 @@ func (r *Reader) Serve(c *Client, frames []byte) {
 		}
 		now = q.received // later, if a rule has held the request
 	}
+}
+
+func (r *Reader) endServe(c *Client) {
+	r.unserved = nil
+	c.admission.input.releaseFrame()
+	r.viewer.close()
+	r.viewer.report(&r.p.shared)
 }
 
 // Gathered reports whether there are writes to propose.
@@ -143,6 +151,10 @@ func (r *Reader) dispatch(c *Client, q *call) {
 		q.refusal = q.decodeMembers(r.p.opt.MaxRecord)
 	case kind == kindPing:
 		q.xid = proto.XidPing
+		answered := c.notePing(q.received)
+		if answered {
+			return
+		}
 	}
 	r.read(c, q)
 	if q.batch != nil && q.batch.c != nil {
@@ -165,6 +177,7 @@ func (r *Reader) gather(c *Client, q *call) proto.Code {
 		return proto.ErrUnimplemented
 	}
 	w.client = c
+	w.claim = c.admission.input.takeFrame()
 	p.admission.countLarge(w)
 	r.awaitTurnToWrite(c, w)
 	r.writes = append(r.writes, w)

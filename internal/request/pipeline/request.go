@@ -36,8 +36,9 @@ type request struct {
 	client *Client          // nil for a read, a learner's request and the server's own
 	write  *prepare.Request // nil for a read or a sync
 	next   *request
-	handed time.Duration // when a write was proposed, or given to another role
-	ending ending        // of a write that is applied
+	claim  *limiter.Claim // on the memory of a write above FreeInput
+	handed time.Duration  // when a write was proposed, or given to another role
+	ending ending         // of a write that is applied
 
 	pending bool // it waits for its transaction, or for the leader's answer to a sync
 	dropped bool // it was taken out of its queue without an answer

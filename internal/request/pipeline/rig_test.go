@@ -160,6 +160,9 @@ func (w *peer) Alive() bool   { return true }
 func (w *peer) Proposed()     {}
 func (w *peer) Yield()        { w.yields.Add(1) }
 
+func (w *peer) Silence(time.Duration) time.Duration { return 0 }
+func (w *peer) ReadAhead() Backlog                  { return Backlog{Whole: true} }
+
 // send serves one request and returns its xid. It is proposed when the burst
 // ends.
 func (w *peer) send(op proto.OpCode, rec jute.Record) int32 {

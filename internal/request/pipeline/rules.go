@@ -3,12 +3,14 @@
 package pipeline
 
 import (
-	"time"
+	"slices"
 
+	"paddock/internal/config/limit"
 	"paddock/internal/data/datalimit"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/limiter"
-	"paddock/internal/request/reply"
+	"paddock/internal/request/prepare"
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -17,6 +19,21 @@ import (
 
 // RuleUsage returns the counts of the rules in force.
 func (s *shared) RuleUsage() []usage.RuleCounts { return s.admission.rules.Usage() }
+
+// Unmatched reports whether a rule in force names a znode that does not exist, or an identity that no
+// connection of this server has. A rule that shuts its identity out is meant to have no connections.
+func (s *shared) Unmatched(rule limit.Rule) bool {
+	if rule.Who.Scheme != limit.Path {
+		identified := func(c *Client) bool { return rule.Identifies(c.IDs()) }
+		return rule.Connections != 0 && !slices.ContainsFunc(s.clients.all(), identified)
+	}
+	if s.loading.Load() {
+		return false
+	}
+	v := s.tree.View(0)
+	defer v.Close()
+	return v.Find(rule.Who.ID) == 0
+}
 
 // screen returns why a rule refuses a handshake, or "".
 func (p *Pipeline) screen(c *Client) (why string) {
@@ -67,46 +84,35 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 	}
 }
 
-// ticket returns the ticket with which a request passes the rates of the rules, or nil if none applies.
-func (r *Reader) ticket(q *call, m *limiter.Match) *limiter.Ticket {
+// newTicket returns the ticket with which a request passes the rates of the rules, or nil if none applies.
+func (q *call) newTicket(m *limiter.Match, maxRecord int) *limiter.Ticket {
 	kind := q.row.kind
-	if kind == kindPing || kind == kindSetWatches || kind == kindUnknown {
+	if m == nil || kind == kindPing || kind == kindSetWatches || kind == kindUnknown {
 		return nil
 	}
-	if q.row.slow(q.body) {
-		r.yield()
-	}
-	if q.row == keeperMultiRead {
-		q.decodeMembers(r.p.opt.MaxRecord) // for its paths; dispatch reports an error
-	}
-	paths := q.appendPaths(make([]string, 0, 8), r.p.opt.MaxRecord)
-	return m.Ticket(limiter.Request{Paths: paths, Write: kind == kindWrite, Bytes: 4 + headerLen + len(q.body)})
+	return m.Ticket(limiter.Request{
+		Paths:   q.appendPaths(make([]string, 0, 8), maxRecord),
+		Write:   kind == kindWrite,
+		Deletes: q.onlyDeletes(maxRecord),
+		Bytes:   4 + headerLen + len(q.body),
+	})
 }
 
-// heldPingPeriod is how long a client is held between two unasked replies to a ping. kazoo gives up
-// after a third of its timeout, less 0.4 s.
-func (c *Client) heldPingPeriod() time.Duration { return min(time.Second, c.timeout()/8) }
-
-// unaskedPing has the zxid -1, as an event has, so that a client can tell it from the reply to its own ping.
-var unaskedPing = reply.AppendHeader(nil, &reply.Header{Xid: proto.XidPing, Zxid: -1})
-
-// keepHeld does for a held client what its pings would do, which wait unread behind its requests. It
-// reports false if it has disconnected the client.
-func (r *Reader) keepHeld(c *Client, now time.Duration) bool {
-	pingDue := c.reader.heldSincePing >= c.heldPingPeriod()
-	closed := pingDue && (c.out.Closed() || !c.link.Alive())
-	if closed || r.p.stopped.Load() || c.revoked.Load() || c.session.Closing() {
-		r.disconnect(c, "")
-		return false
+// onlyDeletes reports whether a request deletes znodes or fails. A multi may also have checks.
+func (q *call) onlyDeletes(maxRecord int) bool {
+	isDelete := func(op proto.OpCode) bool { return op == proto.OpDelete || op == proto.OpRemoveRecursive }
+	if q.op != proto.OpMulti {
+		return isDelete(q.op)
 	}
-	c.touch(now)
-	if c.lapsed(c.session, now) { // a reply would tell the client that it still has its locks
-		r.disconnect(c, whyLapsed)
-		return false
-	}
-	if pingDue {
-		c.reader.heldSincePing = 0
-		c.out.AddFrames(unaskedPing, nil)
-	}
-	return true
+	var deletes, others bool
+	d := jute.AliasDecoder(q.body)
+	d.Limit(maxRecord)
+	eachStep(&d, false, lookupKeeper, func(_ *operation, s *prepare.Step) {
+		if isDelete(s.Op) {
+			deletes = true
+		} else if s.Op != proto.OpCheck {
+			others = true
+		}
+	})
+	return deletes && !others
 }

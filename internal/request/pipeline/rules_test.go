@@ -30,10 +30,8 @@ func TestHeldClientHearsNothingAfterItsLease(t *testing.T) {
 		if !w.hung || r.p.Now() > timeout {
 			t.Errorf("the client is held until %v; disconnected: %v", r.p.Now(), w.hung)
 		}
-		for frames := w.in; len(frames) > 0; frames = frames[len(unaskedPing):] {
-			if frame, _ := cutFrame(frames); string(frame) != string(unaskedPing[4:]) {
-				t.Fatalf("the client gets %x, want only xid %d", frame, proto.XidPing)
-			}
+		if len(w.in) > 0 {
+			t.Errorf("the client gets %x", w.in)
 		}
 	})
 }

@@ -32,15 +32,15 @@ func NewBudget(limit int64) *Budget { return &Budget{limit: cmp.Or(limit, math.M
 // Used returns the bytes that count against the budget.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// capacity is the limit, or a quarter of the collector's if that is less.
-func (b *Budget) capacity() int64 { return min(b.limit, debug.SetMemoryLimit(-1)/4) }
+// Capacity is the limit, or a quarter of the collector's if that is less.
+func (b *Budget) Capacity() int64 { return min(b.limit, debug.SetMemoryLimit(-1)/4) }
 
 // share is what n bytes for one client count, so that no client takes the whole budget.
 func (b *Budget) share(n int64) int64 { return min(n, b.limit/2) }
 
 // overdrawnBy reports whether the budget is exceeded, and n is more than an equal share of it.
 func (b *Budget) overdrawnBy(n int) bool {
-	capacity := b.capacity()
+	capacity := b.Capacity()
 	return b.used.Load() > capacity && int64(n) > capacity/max(1, b.queues.Load())
 }
 
@@ -57,7 +57,7 @@ func (b *Budget) TryReserve(n int64) bool {
 	n = b.share(n)
 	for {
 		used := b.used.Load()
-		if used > 0 && used+n > b.capacity() {
+		if used > 0 && used+n > b.Capacity() {
 			return false
 		}
 		if b.used.CompareAndSwap(used, used+n) {

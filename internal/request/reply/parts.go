@@ -73,5 +73,5 @@ func (q *Queue) WaitPartRoom(d time.Duration) bool {
 // other clients' large answers would wait until its end.
 func (q *Queue) hasPartRoom() bool {
 	withinLimit := q.limit == 0 || q.filled < q.limit
-	return q.filled <= Small || withinLimit && q.budget.Used() < q.budget.capacity()/2
+	return q.filled <= Small || withinLimit && q.budget.Used() < q.budget.Capacity()/2
 }

@@ -276,7 +276,7 @@ func (q *Queue) Crowded() bool {
 }
 
 func (q *Queue) crowded() bool {
-	return q.queued > crowded || q.queued > Small && q.budget.Used() > q.budget.capacity()
+	return q.queued > crowded || q.queued > Small && q.budget.Used() > q.budget.Capacity()
 }
 
 // WaitRoom blocks while the queue is crowded. Another goroutine must be writing it.

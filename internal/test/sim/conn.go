@@ -188,6 +188,9 @@ func (c *conn) Last(why string) {
 
 func (c *conn) Alive() bool { return !c.eof }
 
+func (c *conn) Silence(time.Duration) time.Duration { return 0 }
+func (c *conn) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
+
 // close ends the server's side. The pipeline learns of it when the reader has ended.
 func (c *conn) close() {
 	if c.closed {

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package conn
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"os"
+	"time"
+
+	"paddock/internal/request/pipeline"
+	"paddock/internal/sys/sock"
+)
+
+// While the pipeline holds a client's request, it asks for the input behind that request, and for the
+// signs of life that only the system sees.
+
+// ReadAhead implements pipeline.Link.
+func (c *conn) ReadAhead() (b pipeline.Backlog) {
+	buf := buffers.Get().(*buffer)
+	defer buffers.Put(buf)
+	err := c.decode(nil, c.keepAhead) // TLS may have records of the last read
+	read, drained := 0, false
+	for err == nil && !drained && c.client.KeepsAhead(c.in.aheadBytes) {
+		var n int
+		n, err = c.readArrived(buf[:])
+		read += n
+		drained = n < len(buf)
+		err = errors.Join(err, c.decode(buf[:n], c.keepAhead))
+	}
+	c.client.KeepsAhead(c.in.aheadBytes)
+	// If the socket had much, it may have been full, and the peer sends the rest only now.
+	b.Flowing = read >= len(buf)
+	b.Whole = drained && !b.Flowing
+	if err != nil { // the reader meets it again, behind what was read
+		b.Whole = true
+		b.Ended = true
+	}
+	b.Pieces = append([][]byte{c.in.partial, c.in.rest}, c.in.ahead...)
+	return b
+}
+
+func (c *conn) keepAhead(data []byte) {
+	if len(data) > 0 {
+		c.in.ahead = append(c.in.ahead, bytes.Clone(data))
+		c.in.aheadBytes += len(data)
+	}
+}
+
+// takeAhead removes and returns the oldest piece that was read ahead.
+func (c *conn) takeAhead() []byte {
+	in := &c.in
+	piece := in.ahead[0]
+	in.ahead[0] = nil
+	in.ahead = in.ahead[1:]
+	if len(in.ahead) == 0 {
+		in.ahead = nil
+	}
+	in.aheadBytes -= len(piece)
+	c.client.KeepsAhead(in.aheadBytes)
+	return piece
+}
+
+// glance is how long readArrived waits where every read may block.
+const glance = 200 * time.Microsecond
+
+// readArrived reads the socket's bytes without waiting for any.
+func (c *conn) readArrived(b []byte) (int, error) {
+	if r := c.socketReader(); r != nil {
+		return r.Try(b)
+	}
+	c.setReadDeadline(time.Now().Add(glance))
+	defer c.setReadDeadline(time.Time{})
+	n, err := c.tcp.Read(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, nil
+	}
+	return n, err
+}
+
+// setReadDeadline leaves a connection that is shut its own deadline.
+func (c *conn) setReadDeadline(t time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.isShut() {
+		c.tcp.SetReadDeadline(t)
+	}
+}
+
+// unansweredProbes ends a connection. That takes twice its session's timeout, or longer.
+const unansweredProbes = 16
+
+// Silence implements pipeline.Link. The probes are those of TCP's keepalive, which no client sees.
+func (c *conn) Silence(period time.Duration) time.Duration {
+	tcp, ok := c.tcp.(*net.TCPConn)
+	if !ok {
+		return 0
+	}
+	probing := c.probing.Swap(true)
+	if !probing {
+		period = max(time.Second, period) // the system's least
+		tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: period, Interval: period, Count: unansweredProbes})
+	}
+	return sock.Silence(tcp)
+}

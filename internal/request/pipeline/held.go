@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"encoding/binary"
+	"time"
+
+	"paddock/internal/request/reply"
+	"paddock/proto"
+)
+
+// A client is held while its request waits for a rule or for memory. Its pings are behind that request, so
+// the reader looks ahead and answers them. Only what has arrived from the client renews its session: a
+// request that is served now may have been sent long ago, by a host that has died since.
+// docs/internals/decisions/0023-limits-make-requests-wait.md has the reasons.
+
+// heldState is what the reader keeps of a client that has been held.
+type heldState struct {
+	behind  bool // its requests may have waited unread, so they are no signs of life
+	closing bool // a closeSession is among them
+	strict  bool // see notePing
+
+	sinceLook  time.Duration // for which it was held since the last look
+	flowing    bool          // the last look has found much
+	pingsAhead int           // pings that are answered, and that the reader has yet to reach
+
+	unseen time.Duration // for which a ping may have waited out of sight
+	sent   int64         // frames for the client, at the last look
+
+	// The frames up to the number lastSeen had arrived at seenAt.
+	lastSeen int64
+	seenAt   time.Duration
+}
+
+// lookPeriod is how long a client is held between two looks at its input.
+func (c *Client) lookPeriod() time.Duration {
+	period := min(250*time.Millisecond, c.timeout()/16)
+	if c.reader.held.flowing {
+		return period / 4
+	}
+	return period
+}
+
+// silenceGrain is how exact Link.Silence is: a tick of the kernel's clock.
+const silenceGrain = 10 * time.Millisecond
+
+// touchIfHeard renews the session as of the last bytes or acknowledgement from the client. It renews
+// it once for each, since a learner's report has no time. It reports whether they have just arrived.
+func (c *Client) touchIfHeard() (justNow bool) {
+	before := c.srv.now()
+	silence := c.link.Silence(c.timeout() / 8)
+	if before-silence >= time.Duration(c.admission.heard.Load()) {
+		latest := c.srv.now() - silence + silenceGrain
+		c.admission.heard.Store(int64(latest))
+		c.touch(latest)
+	}
+	return silence <= silenceGrain
+}
+
+// keepHeld is called whenever a held client's reader wakes. It reports false if it has disconnected the client.
+func (r *Reader) keepHeld(c *Client, w waiter) bool {
+	if r.p.stopped.Load() || c.revoked.Load() || c.session.Closing() {
+		r.disconnect(c, "")
+		return false
+	}
+	h := &c.reader.held
+	if h.sinceLook < c.lookPeriod() {
+		return true
+	}
+	input := c.link.ReadAhead()
+	var seen census
+	seen.count(r.unserved)
+	for _, piece := range input.Pieces {
+		seen.count(piece)
+	}
+	h.closing = seen.closes
+	h.flowing = input.Flowing
+	left := !h.closing && (input.Ended || !c.link.Alive()) // a client need not wait for the answer to its close
+	if left || c.out.Closed() {
+		r.disconnect(c, "")
+		return false
+	}
+	c.touchIfHeard()
+	now := r.p.now()
+	if c.lapsed(c.session, now) { // a reply would tell the client that it still has its locks
+		r.disconnect(c, whyLapsed)
+		return false
+	}
+	if served := c.stats.received.Load(); served >= h.lastSeen {
+		h.lastSeen = served + seen.frames
+		h.seenAt = now
+	}
+	c.answerPingsAhead(seen.pings, input.Whole, now)
+	r.p.disconnectStalledSenders(w)
+	h.sinceLook = 0
+	return true
+}
+
+// pingsPerLook bounds the replies that a flood of pings queues at once.
+const pingsPerLook = 64
+
+// presumedPing has the zxid -1, as an event has, so that package zk takes it for no proof of its session.
+var presumedPing = reply.AppendHeader(nil, &reply.Header{Xid: proto.XidPing, Zxid: -1})
+
+// answerPingsAhead answers those of the pings in sight that have no reply yet. Unless the whole input is
+// in sight, the client may have sent another, and gives the server up without a reply. So one is
+// presumed, as late as the client allows.
+func (c *Client) answerPingsAhead(inSight int, whole bool, now time.Duration) {
+	h := &c.reader.held
+	due := min(inSight-h.pingsAhead, pingsPerLook)
+	for range due {
+		h.pingsAhead++
+		ping := call{xid: proto.XidPing, op: proto.OpPing, row: lookup(proto.OpPing), received: now}
+		c.send(&ping, proto.Zxid(c.srv.applied.Load()), proto.OK, nil, now)
+	}
+	// kazoo wants the reply within a third of its timeout, less 0.4 s. A strict client is content with
+	// any frame, within two fifths of its timeout, and has sent a ping after one fifth.
+	limit, content := c.timeout()/8, due > 0
+	if h.strict {
+		limit = c.timeout() / 4
+		content = c.out.Stats().Sent != h.sent
+	}
+	h.unseen += h.sinceLook
+	switch {
+	case whole || content:
+		h.unseen = 0
+	case h.unseen >= limit:
+		h.unseen = 0
+		c.out.AddFrames(presumedPing, nil)
+		if h.strict {
+			h.pingsAhead++ // it would not bear a second reply
+		}
+	}
+	h.sent = c.out.Stats().Sent
+}
+
+// notePing is called for each ping that the reader reaches. It reports whether the ping has its reply.
+//
+// The Rust crate zookeeper-client is strict: it closes its connection at a reply without a ping. It is known by
+// a ping right after the handshake, for which other libraries wait until they have been idle.
+func (c *Client) notePing(received time.Duration) (answered bool) {
+	h := &c.reader.held
+	if received-c.greeted < min(c.timeout()/8, 500*time.Millisecond) {
+		h.strict = true
+	}
+	if h.pingsAhead == 0 {
+		return false
+	}
+	h.pingsAhead--
+	return true
+}
+
+// waitedBehind returns for how long, at least, the current request has waited behind held ones.
+func (c *Client) waitedBehind(q *call) time.Duration {
+	h := &c.reader.held
+	if c.stats.received.Load() > h.lastSeen {
+		return 0
+	}
+	return max(0, q.received-h.seenAt)
+}
+
+// A census counts the requests in a connection's bytes.
+type census struct {
+	frames int64
+	pings  int
+	closes bool
+
+	head    [4 + headerLen]byte // of the next frame
+	headLen int
+	skip    int  // bytes of the last frame's record that are still to come
+	broken  bool // the connection will end at this frame
+}
+
+// count takes the next bytes, which may end anywhere. The first must begin a frame.
+func (s *census) count(data []byte) {
+	for len(data) > 0 && !s.broken {
+		skipped := min(s.skip, len(data))
+		s.skip -= skipped
+		copied := copy(s.head[s.headLen:], data[skipped:])
+		s.headLen += copied
+		data = data[skipped+copied:]
+		if s.headLen == len(s.head) {
+			s.countHead()
+		}
+	}
+}
+
+func (s *census) countHead() {
+	length := int(int32(binary.BigEndian.Uint32(s.head[:])))
+	if length < headerLen {
+		s.broken = true
+		return
+	}
+	s.headLen = 0
+	s.skip = length - headerLen
+	s.frames++
+	switch opOf(s.head[4:]) {
+	case proto.OpPing:
+		s.pings++
+	case proto.OpCloseSession:
+		s.closes = true
+	}
+}

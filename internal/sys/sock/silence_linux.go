@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sock
+
+import (
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Silence returns for how long neither data nor an acknowledgement has arrived on c, whether or not the
+// data has been read. It returns 0 if that is unknown.
+func Silence(c *net.TCPConn) (d time.Duration) {
+	raw := rawConn(c)
+	if raw == nil {
+		return 0
+	}
+	raw.Control(func(fd uintptr) {
+		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err == nil {
+			d = time.Duration(min(info.Last_data_recv, info.Last_ack_recv)) * time.Millisecond
+		}
+	})
+	return d
+}
