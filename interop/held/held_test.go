@@ -54,6 +54,8 @@ func TestHeldClients(t *testing.T) {
 		"curator": append(java, "curator"),
 		"kazoo":   {os.Getenv("PYTHON"), "writers/writer.py"},
 		"c":       {os.Getenv("HELD_WRITER")},
+		"node":    {"node", "writers/node/writer.js"},
+		"rust":    {os.Getenv("HELD_RUST")},
 		"zk":      nil,
 	}
 	addr, admin := startServer(t)
