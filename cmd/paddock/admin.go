@@ -198,7 +198,7 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 		switch {
 		case !isRule || len(done) == 0:
 		case values[key] != nil:
-			c.warnOfExpiry(name, *values[key])
+			c.warnOfRule(name, *values[key], done)
 		case err == nil && !hasSetting(done, key): // a misspelt name would leave the rule in force
 			err = fmt.Errorf("no named server has the rule %s", key)
 		}
@@ -223,10 +223,25 @@ func hasSetting(servers []control.Settings, key string) bool {
 	})
 }
 
-// warnOfExpiry says what a rule on connections does to sessions.
-func (c *controlFlags) warnOfExpiry(name, text string) {
+// warnOfRule points out a rule that matches nothing at any of the servers, and says what a rule on
+// connections does to sessions.
+func (c *controlFlags) warnOfRule(name, text string, servers []control.Settings) {
 	rule, err := config.ParseLimit(name, strings.TrimSpace(text))
-	if err == nil && rule.Connections != limit.Unlimited {
+	if err != nil {
+		return
+	}
+	key := config.LimitPrefix + name
+	matches := func(s control.Settings) bool { return !slices.Contains(s.Unmatched, key) }
+	switch {
+	case slices.ContainsFunc(servers, matches):
+	case rule.Who.Scheme == limit.Path:
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A rule names the root of a subtree, "+
+			"with the clients' chroot.\n", key, rule.Who.ID)
+	default:
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: no client of the named servers is %s:%s.\n",
+			key, rule.Who.Scheme, rule.Who.ID)
+	}
+	if rule.Connections != limit.Unlimited {
 		fmt.Fprintf(c.notes, "%s%s closes connections. If no member admits a client, its session expires, which frees its locks.\n",
 			config.LimitPrefix, name)
 	}

@@ -3,6 +3,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -62,6 +63,9 @@ func ParseLimit(name, text string) (limit.Rule, error) {
 	if err != nil {
 		return rule, err
 	}
+	if who.Scheme == limit.Path {
+		who.ID = subtreeRoot(who.ID)
+	}
 	rule.Who = who
 	seen := map[string]bool{}
 	for _, figure := range strings.Fields(strings.ReplaceAll(figures, ",", " ")) {
@@ -75,6 +79,16 @@ func ParseLimit(name, text string) (limit.Rule, error) {
 		}
 	}
 	return rule, nil
+}
+
+// subtreeRoot returns /app for /app/** and /app/*, as paddock top and shells write what is below /app.
+func subtreeRoot(path string) string {
+	for _, all := range []string{"/**", "/*"} {
+		if root, ok := strings.CutSuffix(path, all); ok {
+			return cmp.Or(root, "/")
+		}
+	}
+	return path
 }
 
 // cutWho splits a rule after its subtree or identity.

@@ -14,6 +14,8 @@ func TestLimitRules(t *testing.T) {
 		"path:/billing writes=500 bytes=5M":            "path|/billing|writes=500 bytes=5M",
 		"path:/billing,writes=500,bytes=1024kb":        "path|/billing|writes=500 bytes=1M",
 		`path:"/my app, too" bytes=1000`:               "path|/my app, too|bytes=1000",
+		"path:/billing/** writes=10":                   "path|/billing|writes=10",
+		"path:/*":                                      "path|/|",
 		"path:/":                                       "path|/|",
 		"ip:10.2.0.0/16 connections=200, requests=20":  "ip|10.2.0.0/16|requests=20 connections=200",
 		"ip:2001:db8::/32":                             "ip|2001:db8::/32|",

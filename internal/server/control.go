@@ -120,3 +120,13 @@ func (s *Server) Change(values map[string]*string, origin config.Origin) (before
 	s.memory.updatePolicy()
 	return before, after, nil
 }
+
+// UnmatchedRules returns the keys of the rules that match nothing at this server now.
+func (s *Server) UnmatchedRules() (keys []string) {
+	for _, rule := range s.InForce().Limits {
+		if s.pipe.Unmatched(rule) {
+			keys = append(keys, config.LimitPrefix+rule.Name)
+		}
+	}
+	return keys
+}

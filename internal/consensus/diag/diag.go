@@ -57,6 +57,7 @@ type RuleFacts struct {
 	Name        string `json:"name"`
 	Fingerprint string `json:"fingerprint"`
 	Temporary   bool   `json:"temporary,omitempty"` // it was set while the server ran
+	NoZnode     bool   `json:"noZnode,omitempty"`   // it names a subtree that does not exist
 }
 
 // ClientFacts describes a connection that has a session.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/limit"
 	"paddock/internal/consensus/diag"
 	"paddock/internal/data/watch"
 	"paddock/internal/request/pipeline"
@@ -51,7 +52,12 @@ func (a *Admin) diagnostics() answer {
 func (a *Admin) ruleFacts() (list []diag.RuleFacts) {
 	cfg := a.src.InForce()
 	for _, r := range cfg.Limits {
-		list = append(list, diag.RuleFacts{Name: r.Name, Fingerprint: r.Fingerprint(), Temporary: cfg.ChangedSinceStart(config.LimitPrefix + r.Name)})
+		list = append(list, diag.RuleFacts{
+			Name:        r.Name,
+			Fingerprint: r.Fingerprint(),
+			Temporary:   cfg.ChangedSinceStart(config.LimitPrefix + r.Name),
+			NoZnode:     r.Who.Scheme == limit.Path && a.src.Pipeline.Unmatched(r),
+		})
 	}
 	return list
 }

@@ -205,7 +205,12 @@ func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error
 	for _, set := range changed {
 		s.logChange(x, "an operator has changed a setting", "key", set.Key, "from", old[set.Key], "to", set.Value)
 	}
-	return s.settingFields(changed), nil
+	answer := s.settingFields(changed)
+	unmatched := slices.DeleteFunc(s.zk.UnmatchedRules(), func(key string) bool { return args[key] == nil })
+	if len(unmatched) > 0 {
+		answer = append(answer, admin.Object{{Key: "unmatched", Value: unmatched}}...)
+	}
+	return answer, nil
 }
 
 // settings shows the configuration, and what has replaced a part of it since the start.

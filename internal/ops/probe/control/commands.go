@@ -126,6 +126,9 @@ type Settings struct {
 	Settings []config.Setting `json:"settings"`
 	Ensemble *Ensemble        `json:"ensemble,omitempty"` // nil for a single server
 
+	// Unmatched has the keys of the rules that were just set, and that match nothing at this server.
+	Unmatched []string `json:"unmatched,omitempty"`
+
 	url *url.URL
 }
 

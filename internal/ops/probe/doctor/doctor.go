@@ -124,7 +124,7 @@ func (e *exam) checkServer(s *server) {
 	e.checkRoom(s)
 	e.checkCertificates(s)
 	e.checkClock(s)
-	e.checkTemporaryRules(s)
+	e.checkRules(s)
 	if s.Mode != "" {
 		e.checkMetrics(s)
 		e.checkMemory(s)

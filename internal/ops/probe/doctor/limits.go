@@ -32,8 +32,8 @@ func (s *server) rules() (byKey map[string]string, known bool) {
 
 func (s *server) isApache() bool { return s.Mode != "" && !s.Paddock }
 
-// checkTemporaryRules reports the rules that the next start would change.
-func (e *exam) checkTemporaryRules(s *server) {
+// checkRules reports the rules that the next start would change, and those whose subtree does not exist.
+func (e *exam) checkRules(s *server) {
 	if s.diag == nil {
 		return
 	}
@@ -47,6 +47,10 @@ func (e *exam) checkTemporaryRules(s *server) {
 		if r.Temporary && saved[r.Name] != r.Fingerprint {
 			e.find(note, "limits", s, "%s%s was set while the server ran, and ends at its next start", config.LimitPrefix, r.Name).
 				advise("Put the rule into zoo.cfg if it should stay.")
+		}
+		if r.NoZnode {
+			e.find(note, "limits", s, "%s%s limits nothing, because its znode does not exist", config.LimitPrefix, r.Name).
+				advise("A rule names the root of a subtree, with the clients' chroot.")
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestRulesThatDiffer(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		e := servertest.NewEnsemble(t, "ppp", options("limit.a=path:/a bytes=1K"))
+		e := servertest.NewEnsemble(t, "ppp", options("limit.a=path:/ bytes=1K"))
 		e.Start()
 		e.Leader()
 		set := func(id int, key, text string) {
@@ -21,15 +21,25 @@ func TestRulesThatDiffer(t *testing.T) {
 			must(t, err)
 		}
 		c := newClinic(t)
-		set(1, "limit.a", "path:/a,bytes=1024") // the rule of the file, spelt otherwise
+		set(1, "limit.a", "path:/,bytes=1024") // the rule of the file, spelt otherwise
 		c.finds(files(e))
 
-		set(3, "limit.a", "path:/a bytes=2K")
+		set(3, "limit.a", "path:/ bytes=2K")
 		set(1, "limit.b", "sasl:ann")
 		set(3, "limit.b", "sasl:ann")
 		const temporary = "note limits .* ends at its next start"
 		c.finds(files(e), "warning limits "+e.Server(2).ConfigFile()+": it lacks the rule limit.b",
 			"warning limits "+e.Server(3).ConfigFile()+": its rule limit.a differs", temporary, temporary, temporary)
+	})
+}
+
+func TestRuleWithoutItsZnode(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options("limit.a=path:/app/*/jobs"))
+		e.Start()
+		e.Leader()
+		const missing = "note limits .*limit.a limits nothing"
+		newClinic(t).finds(files(e), missing, missing, missing)
 	})
 }
 
