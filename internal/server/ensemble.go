@@ -92,7 +92,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 	members := &s.credentials.Members
 	ports := s.peerPorts(members)
 	if s.net == nil || opts.Resolver != nil {
-		members.Names.Source = opts.Resolver
+		members.Names.SetSource(opts.Resolver)
 		ports.Names = &members.Names
 	}
 	opt.Links.Options, opt.Ballots.Options = ports, ports

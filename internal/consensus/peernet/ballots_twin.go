@@ -72,7 +72,8 @@ func (b *Ballots) readFirst(c *ballot) error {
 	return err
 }
 
-// beginContest returns how long the connected server has to answer. due is false if the caller is refused without a question.
+// beginContest returns how long the connected server has to answer. due is false if the caller is
+// refused without a question.
 func (b *Ballots) beginContest(p *peer, caller Token) (patience time.Duration, due bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -139,7 +139,8 @@ func (p *port) attempt(decided <-chan struct{}, dial func() reached) <-chan reac
 
 // hasOtherHost reports whether a call leads to another place than one of addrs does.
 func hasOtherHost(call Call, addrs []string) bool {
-	return slices.ContainsFunc(addrs, func(addr string) bool { return !slices.Equal(call.hosts(), []string{hostOf(addr)}) })
+	hosts := call.hosts()
+	return len(hosts) > 1 || slices.ContainsFunc(addrs, func(addr string) bool { return hostOf(addr) != hosts[0] })
 }
 
 // dialConfigured connects to addr within timeout. It has the peer name itself if the peer's call comes from elsewhere.
@@ -200,7 +201,8 @@ func (p *port) finish(ctx context.Context, r reached, timeout time.Duration, exc
 		return p.handshake(ctx, r.conn, r.host, timeout, exchange)
 	}
 	if r.byCall {
-		p.limited.warn(p.shared.Logger, "a server does not answer at its configured address, and is reached at the address of its call",
+		p.limited.warn(p.shared.Logger,
+			"a server does not answer at its configured address, and is reached at the address of its call",
 			"configured", r.host, "address", r.conn.RemoteAddr())
 	}
 	return converse(ctx, r.conn, timeout, exchange)

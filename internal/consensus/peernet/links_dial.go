@@ -78,7 +78,9 @@ func (l *Links) open(ctx context.Context, to target, delay, timeout time.Duratio
 		return l.opt.Call(to.ID)
 	}
 	way.configured = func(ctx context.Context) reached {
-		return dialAny(ctx, way.addrs, func(ctx context.Context, addr string) reached { return l.dialOne(ctx, addr, delay, way) })
+		return dialAny(ctx, way.addrs, func(ctx context.Context, addr string) reached {
+			return l.dialOne(ctx, addr, delay, way)
+		})
 	}
 	r := l.reach(ctx, way)
 	if r.err != nil {

@@ -181,7 +181,8 @@ func TestDialFollowsAName(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		zone := new(testdns.Zone)
 		zone.Set("zk1", silentHost)
-		opt := Options{Names: &hostnames.Cache{Source: zone}}
+		opt := Options{Names: new(hostnames.Cache)}
+		opt.Names.SetSource(zone)
 		useNetwork(t, &opt)
 		go opt.Names.Keep(t.Context(), func() []string { return []string{"zk1"} })
 		time.Sleep(time.Second)

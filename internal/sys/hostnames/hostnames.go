@@ -30,12 +30,12 @@ type Resolver interface {
 // A Cache is a Resolver that remembers the hosts of Keep. It passes other lookups on, so strangers cannot
 // make it grow. The zero value is ready for use.
 type Cache struct {
-	Source  Resolver // nil: net.DefaultResolver
-	Reverse bool     // also keep the names of the hosts' addresses, and the addresses of those names
+	Reverse bool // also keep the names of the hosts' addresses, and the addresses of those names
 
 	refreshes sync.WaitGroup
 
 	mu      sync.Mutex
+	source  Resolver // nil: net.DefaultResolver
 	entries map[query]*entry
 	keeping context.Context // of Keep
 	changed chan struct{}   // capacity 1: an answer has changed
@@ -62,6 +62,13 @@ type entry struct {
 	moved   chan struct{}
 	pending chan struct{} // closed by the refresh that runs; nil: there is none
 	began   time.Time     // of that refresh
+}
+
+// SetSource replaces the system's resolver, unless source is nil. Lookups may already run.
+func (c *Cache) SetSource(source Resolver) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.source = source
 }
 
 // Keep keeps the answers about hosts until ctx ends. Only one call may run at a time.
@@ -164,7 +171,9 @@ func sameSet(a, b []string) bool {
 
 // ask returns as soon as ctx ends. Go's resolver would first wait for a silent name server.
 func (c *Cache) ask(ctx context.Context, q query) ([]string, error) {
-	source := c.Source
+	c.mu.Lock()
+	source := c.source
+	c.mu.Unlock()
 	if source == nil {
 		source = net.DefaultResolver
 	}

@@ -16,7 +16,8 @@ func kept(t *testing.T) (*Cache, *testdns.Zone) {
 	zone := new(testdns.Zone)
 	zone.Set("zk1", "192.0.2.1")
 	zone.Set("stranger", "192.0.2.9")
-	c := &Cache{Source: zone, Reverse: true}
+	c := &Cache{Reverse: true}
+	c.SetSource(zone)
 	go c.Keep(t.Context(), func() []string { return []string{"zk1"} })
 	time.Sleep(time.Second)
 	return c, zone
