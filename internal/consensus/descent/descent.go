@@ -8,8 +8,8 @@
 package descent
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"paddock/internal/data/lineage"
 	"paddock/proto"
@@ -50,7 +50,18 @@ type Answer struct {
 }
 
 // question names a sample, so that an answer which was delayed is not taken for that of a later one.
-func question(c lineage.Card) string { return fmt.Sprint(c.Zxid, c.Txns()) }
+// The text travels, so all versions must agree on it. Each step of an election makes it many times.
+func question(c lineage.Card) string {
+	text := append(make([]byte, 0, 160), "0x"...)
+	text = append(strconv.AppendUint(text, uint64(c.Zxid), 16), " ["...)
+	for i, t := range c.Txns() {
+		if i > 0 {
+			text = append(text, ' ')
+		}
+		text = t.Append(text)
+	}
+	return string(append(text, ']'))
+}
 
 // Check decides whom one server may vote for and follow.
 //

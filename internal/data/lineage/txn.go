@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strconv"
 	"strings"
 
 	"paddock/proto"
@@ -51,11 +52,16 @@ func (t Txn) confirms(asked Txn) bool {
 }
 
 // String returns ZXID@TIME, and /SUM for a logged transaction.
-func (t Txn) String() string {
+func (t Txn) String() string { return string(t.Append(nil)) }
+
+// Append appends the result of String.
+func (t Txn) Append(text []byte) []byte {
+	text = append(strconv.AppendInt(text, int64(t.Zxid), 16), '@')
+	text = strconv.AppendInt(text, t.Time, 10)
 	if !t.Logged() {
-		return fmt.Sprintf("%x@%d", int64(t.Zxid), t.Time)
+		return text
 	}
-	return fmt.Sprintf("%x@%d/%x", int64(t.Zxid), t.Time, t.Sum)
+	return strconv.AppendUint(append(text, '/'), uint64(t.Sum), 16)
 }
 
 // ParseTxn reads the result of String.
