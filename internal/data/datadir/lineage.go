@@ -63,7 +63,8 @@ func (n *Notes) StartMember(d lineage.Dir) (lineage.Lineage, error) {
 // the single server begins, so that the member later knows whether the single server has written.
 func (n *Notes) StartAlone(d lineage.Dir) (wasMember bool, err error) {
 	wasMember = d.Current > 0
-	if !wasMember && d.Note == nil {
+	isEnsemblesData := d.Last.Epoch() > 0 // without a note it would pass for a copy, which has no writes of its own
+	if !wasMember && d.Note == nil && !isEnsemblesData {
 		return false, nil
 	}
 	if err := n.adopt(d, d.LineageAlone()); err != nil { // a note that outlived its data must not be taken for the new data's

@@ -75,6 +75,9 @@ func (c Card) sameID(o Card) bool { return c.ID != "" && c.ID == o.ID }
 // Invariant: a member gives up a transaction only to a leader of its own history, and never one that
 // it has acknowledged alone.
 func (c Card) Accepts(sid int64, leader Card, content Relation) bool {
+	if !c.sameID(leader) {
+		c = c.beforeSplit()
+	}
 	switch {
 	case c.Blank():
 		return true
@@ -93,8 +96,11 @@ func (c Card) Accepts(sid int64, leader Card, content Relation) bool {
 	case content == Prefix:
 		return true
 	case c.ContinuedBy(leader) || c.missedSplit(sid, leader):
+		if leader.Origin.Doubted { // it may have begun with another ensemble's snapshot
+			return content == Related
+		}
 		return content != Diverged && content != Foreign
-	case content == Pending || content == Foreign:
+	case content == Pending || content == Foreign || leader.beganWithout(c):
 		return false
 	case c.SoleVoter && content != NotCompared && c.Zxid != leader.Zxid:
 		// The leader would truncate acknowledged writes as if they had never had a quorum. A leader at the same
@@ -177,7 +183,7 @@ func (c Card) settledAccepts(leader Card, content Relation) bool {
 	case content == Unproven && (leader.Doubted || (c.Doubted && c.hasZnode())):
 		// Only the notes are left to decide, and one of them may lie beside another ensemble's snapshot.
 		return false
-	case leader.Settled || leader.Blank():
+	case leader.Settled || leader.Blank() || leader.Origin.Unserved:
 		return c.sameID(leader)
 	}
 	// A server without lineages has served the leader's data. Its note, if it has one, may have

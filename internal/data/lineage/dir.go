@@ -130,7 +130,7 @@ func (d Dir) judge(note Lineage) Lineage {
 		neverMember   = d.Current <= 0 && epoch == 0 && !(d.Marked && note.ID != "")
 		changedSeed   = d.Marked && note.Seed() && note.ID == ""
 		// While an id is settled, acceptedEpoch has it too. Other epoch files came with other data.
-		describesFiles = d.Marked && (d.Note != nil || d.Named != "") && note.Name() == d.Named
+		describesFiles = d.Marked && (d.Note != nil || d.Named != "") && (note.Name() == d.Named || d.lacksOnlyName(note))
 	)
 	switch {
 	case empty:
@@ -149,6 +149,14 @@ func (d Dir) judge(note Lineage) Lineage {
 		return note
 	}
 	return note.Unsettled()
+}
+
+// lacksOnlyName reports whether a crash has come between the writes of the note and of acceptedEpoch. Unsettled,
+// the data would pass for that of Apache's server, which any leader may replace and any member may follow.
+func (d Dir) lacksOnlyName(note Lineage) bool {
+	namesTree := d.Content() != Content{} // beside other data it is in doubt
+	isNew := note.Server != nil && note.Joined == d.Current
+	return d.Named == "" && (namesTree || isNew)
 }
 
 // wentOnAlone returns the lineage of an ensemble's data to which a single server has added.

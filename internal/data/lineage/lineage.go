@@ -85,6 +85,7 @@ type Origin struct {
 
 	Continues string `json:"continues,omitempty"` // the settled id of the ensemble that such a member or successor has left
 	Unserved  bool   `json:"unserved,omitempty"`  // a leader has proposed this successor, which has not served yet
+	Doubted   bool   `json:"doubted,omitempty"`   // the successor's first leader had a note in doubt, so Continues may be wrong
 }
 
 // copyOf reports whether the files are a copy of a restore. "cp version-2/*" leaves the restore's note behind.

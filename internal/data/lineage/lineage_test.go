@@ -99,6 +99,10 @@ func TestAcceptsByContent(t *testing.T) {
 	soleMinority := minority(late)
 	soleMinority.Succession = &Succession{Members: []int64{2}}
 	soleMinority.SoleVoter = true
+	unserved := card(Lineage{ID: "m", Served: true, Origin: minority(late - 1).Origin, Succession: &Succession{}}, late-1)
+	unserved.Origin.Unserved = true
+	doubtedMinority := minority(late)
+	doubtedMinority.Origin.Doubted = true
 	doubtedZnodes := doubted
 	doubtedZnodes.Earlier = []Txn{{Zxid: 2, Time: 77}}
 	serving, snapshotOnly := staleNote, x
@@ -113,6 +117,11 @@ func TestAcceptsByContent(t *testing.T) {
 		{"another id", x, y, "prefix"},
 		{"a candidate whose note may be stale", x, staleNote, "prefix related"},
 		{"the same with a quorum", x, serving, "prefix related unproven"},
+		{"copied files, a minority that lacks their last write", copied(late), minority(late - 1), "prefix"},
+		{"such a minority, another lineage", unserved, y, "prefix"},
+		{"such a minority, its former ensemble", unserved, x, "prefix related unproven"},
+		{"a minority that began with a note in doubt", x, doubtedMinority, "prefix related"},
+		{"a minority that was stopped before it served, and lacks the last write", x, unserved, "prefix"},
 		{"data from Apache's server", apache, x, "prefix related diverged unproven"},
 		{"data from Apache's server, copied files", apache, copied(late + 1), "prefix"},
 		{"copied files", copied(late), x, "prefix related"},
@@ -214,6 +223,8 @@ func TestLineageOfADirectory(t *testing.T) {
 	left.AloneFrom = &from
 	leftOtherTree := left
 	left.Content = content
+	described := x
+	described.Content = content
 	sole := x
 	sole.SoleEpoch = 3
 	stale := Lineage{ID: "x", Served: true}
@@ -247,6 +258,7 @@ func TestLineageOfADirectory(t *testing.T) {
 		{"served by another program since", Dir{Note: &x, Current: 3, Last: late}, stale},
 		{"epoch files removed", Dir{Note: &x, Current: -1, Last: late}, brought(Copied, late)},
 		{"epoch files of a member without a settled id", Dir{Note: &x, Current: 3, Marked: true, Last: late}, stale},
+		{"stopped between the note and acceptedEpoch", Dir{Note: &described, Current: 3, Marked: true, Last: late}, x},
 		{"restored", Dir{Note: &backup, Current: -1, Last: restored.Zxid}, backup},
 		{"restored, and another program found no leader", Dir{Note: &backup, Current: 0x103, Last: restored.Zxid}, backup},
 		{"restored, and another program joined a leader", Dir{Note: &backup, Current: 0x104, Last: restored.Zxid}, backup.Unsettled()},

@@ -68,6 +68,7 @@ func (c Card) Successor(kind Kind, s *Succession, epoch int64) Lineage {
 	if c.Origin.Unserved && c.Requested == nil { // an earlier leader has failed with this successor
 		origin.Continues = c.Origin.Continues
 	}
+	origin.Doubted = c.Doubted
 	return Lineage{Served: true, Origin: origin, Succession: s}
 }
 
@@ -89,6 +90,24 @@ func (c Card) Survives(sid int64, successor Card) bool {
 // SplitFrom reports whether c's history was begun by a minority of the other server's ensemble.
 func (c Card) SplitFrom(other Card) bool {
 	return c.Origin.Kind == Minority && other.ID != "" && c.Origin.Continues == other.ID
+}
+
+// beforeSplit returns the card that a member had before a minority proposed its id, if that minority has not served.
+// Without a settled id the member would pass for one of Apache's, and give its writes up to any leader.
+func (c Card) beforeSplit() Card {
+	if c.Origin.Kind == Minority && c.Origin.Unserved && c.Zxid < c.Origin.Zxid {
+		c.ID = c.Origin.Continues
+		c.Settled = true
+		c.Origin = Origin{}
+	}
+	return c
+}
+
+// beganWithout reports whether c's history is a successor, and the other server's last transaction lies between
+// the end of what the successor took over and its first epoch. The voters that it left out may have committed that
+// transaction. The successor has the later epoch even if it never served, and would truncate them all.
+func (c Card) beganWithout(other Card) bool {
+	return c.Succession != nil && !c.sameID(other) && c.Origin.At < other.Zxid && other.Zxid < c.Origin.Zxid
 }
 
 // missedSplit reports whether server sid belongs to the edited list of a minority, and has seen no later epoch than
