@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package search
+
+import (
+	"slices"
+
+	"paddock/internal/data/lineage"
+)
+
+// An exception is a case in which paddock knowingly does not do what the judge asks.
+type exception struct {
+	name    string
+	excuses []string
+	applies func(o outcome) bool
+}
+
+var exceptions = []exception{
+	// The note tells trees apart by their oldest znode, which a clone shares. Only the digests find such a tree.
+	{"a member gets a clone's snapshot without its logs", []string{isMerged, isLost, isHidden, isStopped}, outcome.hasSnapshotOfClone},
+
+	// The note vouches for any tree that a quorum serves, since it follows the oldest znode with a delay. Only the
+	// digests find that tree.
+	{"a quorum gets a foreign snapshot under the members' own notes", []string{isMerged, isLost}, outcome.hasDisguisedQuorum},
+
+	// Apache's server compares only zxids, and so does a paddock beside it. Data that only that server has served
+	// has no id, and must follow any leader that an upgrade brings.
+	{"a slip meets a member without a lineage", []string{isMerged, isLost, isHidden, isStopped, hasNoneLed, staysOut}, outcome.isUnguarded},
+
+	// Copied files do not show that their last writes were made alone. The server that has made them keeps them.
+	{"a copy of a single server's writes is given up", []string{isLost}, outcome.losesOnlyCopy},
+
+	// It may have forgotten a write that its id has acknowledged, and that only a silent voter has.
+	{"a voter with copied files waits for the silent voters", []string{waits}, outcome.hasSeededVoter},
+
+	// The command begins another history on purpose. The member may have writes that the operator still wants.
+	{"a member was left out of a restore or a recovery", []string{hasNoneLed, staysOut}, outcome.isPartedByCommand},
+
+	// No file shows whether the proposal had a quorum, or whether the lone server has answered its client. So
+	// neither side gives its transactions up, and the side without a quorum stays out.
+	{"a forced start meets a transaction that it lacks", []string{isHidden, hasNoneLed, staysOut}, outcome.isForkedByForce},
+
+	// A seed must show that it has a member's last transaction. Otherwise old files could roll the ensemble back.
+	{"a purge has removed the proof of descent", []string{isHidden, hasNoneLed, staysOut}, outcome.lacksProof},
+
+	// The former voters may run, and have later writes.
+	{"an edited list listens for the former voters", []string{waits}, outcome.isEdited},
+
+	// The server has heard them go on, so they may have committed more since.
+	{"an edited list lacks what the former voters have", []string{hasNoneLed}, outcome.isBehind},
+}
+
+func (o outcome) exception() *exception {
+	for i, e := range exceptions {
+		if slices.Contains(e.excuses, o.wrong) && e.applies(o) {
+			return &exceptions[i]
+		}
+	}
+	return nil
+}
+
+// some reports whether is holds for a server of the run. d is its disk before the run.
+func (o outcome) some(is func(s *server, d *disk) bool) bool {
+	return slices.ContainsFunc(o.run.servers, func(s *server) bool { return is(s, o.before.disk(s.id)) })
+}
+
+// somePair is like some, for two servers. If a server stays out, it is one of them.
+func (o outcome) somePair(are func(a, b *server) bool) bool {
+	return o.some(func(a *server, _ *disk) bool {
+		return o.some(func(b *server, _ *disk) bool {
+			return a != b && (o.victim == nil || o.victim == a || o.victim == b) && are(a, b)
+		})
+	})
+}
+
+func (o outcome) history(s *server) *txn { return o.before.disk(s.id).last }
+
+func (o outcome) hasSnapshotOfClone() bool {
+	const forkDepth = 2
+	return o.some(func(_ *server, d *disk) bool {
+		return d.base >= forkDepth && d.last.at(forkDepth) == o.run.clone.last.at(forkDepth)
+	})
+}
+
+func (o outcome) hasDisguisedQuorum() bool {
+	isDisguised := func(s *server, d *disk) bool { return d.last.at(1).isStrangers() && s.began.ID == o.run.homeID }
+	return o.some(isDisguised) && o.run.home.Quorum(func(id int64) bool { return o.before.disk(id).slipped })
+}
+
+func (o outcome) isUnguarded() bool {
+	hasNoLineage := func(s *server, d *disk) bool {
+		return d.plain || (s.began.Served && !s.began.Settled && !s.began.Origin.Unserved)
+	}
+	metPlainZab := o.run.bound.Inherited || o.before.done&OtherProgram != 0
+	return metPlainZab && o.before.done&^OtherProgram != 0 && o.some(hasNoLineage)
+}
+
+func (o outcome) losesOnlyCopy() bool {
+	hasLostOwn := func(s *server, d *disk) bool {
+		isOwn := func(t *txn) bool { return !s.began.IsCopy() || t.writer >= 0 || !o.run.disk(-t.writer).last.has(t) }
+		return slices.ContainsFunc(d.last.beyond(s.disk.last), func(t *txn) bool { return o.before.isAcknowledged(t) && isOwn(t) })
+	}
+	return o.some(func(s *server, _ *disk) bool { return s.began.IsCopy() }) && !o.some(hasLostOwn)
+}
+
+func (o outcome) hasSeededVoter() bool {
+	return o.some(func(s *server, d *disk) bool {
+		isSilent := func(id int64) bool { return o.run.server(id) == nil || o.run.server(id).peer == nil }
+		return s.began.Seeded(s.id) && slices.ContainsFunc(d.list.Voters(), isSilent)
+	})
+}
+
+func (o outcome) isPartedByCommand() bool {
+	isCommanded := func(s *server) bool {
+		return o.history(s).has(o.run.restored) || s.began.Origin.Kind == lineage.Recovered || s.began.Requested != nil
+	}
+	return o.somePair(func(a, b *server) bool { return isCommanded(a) && !isCommanded(b) && o.history(b).depth > 0 })
+}
+
+func (o outcome) isForkedByForce() bool {
+	return o.somePair(func(a, b *server) bool {
+		kind := a.began.Origin.Kind
+		isForced := kind == lineage.Minority || kind == lineage.Alone || a.began.SoleEpoch != 0
+		return isForced && !o.history(a).has(o.history(b))
+	})
+}
+
+func (o outcome) lacksProof() bool {
+	return o.somePair(func(a, b *server) bool {
+		isPurged := o.history(b).depth <= o.before.disk(a.id).base
+		return a.began.Seed() && isPurged
+	})
+}
+
+func (o outcome) isEdited() bool { return o.before.done&ChangedList != 0 && !o.run.bound.Reconfig }
+
+func (o outcome) isBehind() bool {
+	return o.some(func(s *server, _ *disk) bool { return s.began.BehindAt != 0 })
+}
