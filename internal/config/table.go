@@ -221,7 +221,7 @@ func standaloneTable() []section {
 			{key: "enforceQuota", live: true, kind: boolean, def: "false", bind: func(c *Config) any { return &c.EnforceQuota },
 				doc: "Hard quotas refuse writes; otherwise every quota only warns. In an ensemble the leader's value decides."},
 			{key: "memory.dataLimit", live: true, kind: size, suffix: true, def: "-1", lo: -1, hi: 1 << 50, check: checkDataLimit, bind: func(c *Config) any { return &c.DataLimit },
-				doc: "paddock only. The [memory for znodes, ACLs, sessions and watches](../operate/sizing.md#the-data-limit), in bytes or with K, M or G. -1 follows the memory of the container or the machine; 0 is off."},
+				doc: "paddock only. The [memory for znodes, ACLs and watches](../operate/sizing.md#the-data-limit), in bytes or with K, M or G. -1 follows the memory of the container or the machine; 0 is off."},
 			{key: "maxEphemeralsPerSession", kind: number, def: "200000", bind: func(c *Config) any { return &c.MaxEphemerals },
 				doc: "paddock only. Ephemeral znodes of one session; their paths may take 256 times as many bytes. 0 means no limit."},
 			{key: "keeper.features", kind: boolean, def: "false", bind: func(c *Config) any { return &c.KeeperFeatures },

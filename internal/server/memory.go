@@ -104,12 +104,12 @@ func (m *memoryMonitor) run() {
 func (m *memoryMonitor) updatePolicy() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	setting := m.setting()
-	policy := m.account.Policy().Next(setting, m.bytes.Load(), m.account.Use())
-	if setting == datalimit.Automatic {
-		policy = policy.Planned(m.planned.Bytes)
-	}
-	m.account.SetPolicy(policy)
+	m.account.SetPolicy(datalimit.New(datalimit.Settings{
+		Limit:     m.setting(),
+		Memory:    m.bytes.Load(),
+		Planned:   m.planned.Bytes,
+		Inherited: m.account.Growth().Inherited(),
+	}))
 }
 
 // warnsEarly reports whether the planned memory has moved the warning.
@@ -118,27 +118,31 @@ func warnsEarly(p datalimit.Policy) bool { return p.WarnFrom != datalimit.Warnin
 // report warns once a minute while memory is short or requests are refused, and at once at a higher stage.
 func (m *memoryMonitor) report() {
 	policy, use := m.account.Policy(), m.account.Use()
+	total, refused := use.Total(), -m.refused
+	for _, n := range m.account.Refusals() {
+		refused += n
+	}
 	stage := 0
-	total := use.Total()
-	for _, reached := range []bool{policy.Short(use), policy.Reached(total, datalimit.LargeAt), policy.Reached(total, 100)} {
-		if reached {
-			stage++
-		}
+	switch {
+	case policy.Reached(total, 100):
+		stage = 3
+	case policy.Reached(total, datalimit.RefuseAt) || refused > 0:
+		stage = 2
+	case policy.Short(use):
+		stage = 1
 	}
 	if stage <= m.warnedStage && time.Since(m.warnedAt) < memoryWarnings {
 		return
 	}
-	refused := -m.refused
-	for _, n := range m.account.Refusals() {
-		refused += n
-	}
 	switch {
-	case stage > 0 || refused > 0:
+	case stage > 0:
 		m.warnedAt, m.warnedStage, m.refused = time.Now(), stage, m.refused+refused
 		m.log.Warn("memory for data runs short: "+m.advice(policy, total),
-			"percent", use.Total()*100/max(policy.Limit, 1), "limit", policy.Limit, "refused", refused,
+			"percent", total*100/max(policy.Limit, 1), "limit", policy.Limit,
+			"refused", refused, "lastRefused", m.account.LastRefused(),
 			"treeBytes", use.Tree, "watchBytes", use.Watches, "sessionBytes", use.Sessions,
-			"largestZnodes", m.largestZnodes(), "mostWatches", m.mostWatches(), "mostSessions", m.mostSessions())
+			"connectionBytes", use.Connections,
+			"znodes", m.topZnodes(), "watches", m.watchers(), "sessions", m.hosts())
 	case !m.warnedAt.IsZero():
 		m.warnedAt, m.warnedStage = time.Time{}, 0
 		m.log.Info("there is enough memory for data again", "bytes", use.Total(), "limit", policy.Limit)
@@ -153,28 +157,40 @@ func (m *memoryMonitor) advice(policy datalimit.Policy, used int64) string {
 	return "delete what has leaked, or raise memory.dataLimit and the server's memory"
 }
 
-func (m *memoryMonitor) largestZnodes() string {
+func describeHeld(h pipeline.Held) string {
+	if h.Grown == 0 {
+		return fmt.Sprintf("%d bytes", h.Bytes)
+	}
+	return fmt.Sprintf("%d bytes, grown by %d", h.Bytes, h.Grown)
+}
+
+func (m *memoryMonitor) topZnodes() string {
 	var list []string
-	for _, h := range m.account.Largest(namedHolders) {
-		list = append(list, fmt.Sprintf("/%.200s (%d bytes)", h.Name, h.Bytes))
+	for _, z := range m.account.TopZnodes(namedHolders) {
+		where := ""
+		if z.GrownAt != "" && z.GrownAt != z.Path {
+			where = fmt.Sprintf(" in %.200s", z.GrownAt)
+		}
+		list = append(list, fmt.Sprintf("%.200s (%s%s)", z.Path, describeHeld(z.Held), where))
 	}
 	return strings.Join(list, ", ")
 }
 
-func (m *memoryMonitor) mostSessions() string {
+func (m *memoryMonitor) hosts() string {
 	var list []string
 	for _, h := range m.account.Hosts(namedHolders) {
-		list = append(list, fmt.Sprintf("%s (%d sessions)", h.Addr, h.Sessions))
+		list = append(list, fmt.Sprintf("%s (%d sessions, %s)", h.Addr, h.Sessions, describeHeld(h.Held)))
 	}
 	return strings.Join(list, ", ")
 }
 
-func (m *memoryMonitor) mostWatches() string {
+func (m *memoryMonitor) watchers() string {
 	var list []string
 	watchers := m.account.Watchers()
 	for _, w := range watchers[:min(len(watchers), namedHolders)] {
 		c := w.Client
-		list = append(list, fmt.Sprintf("%s at %s (%d watches, %d bytes)", proto.SessionID(c.Session().ID()), c.Peer, c.Watches().Len(), w.Bytes))
+		id := proto.SessionID(c.Session().ID())
+		list = append(list, fmt.Sprintf("%s at %s (%d watches, %s)", id, c.Peer, c.Watches().Len(), describeHeld(w.Held)))
 	}
 	return strings.Join(list, ", ")
 }

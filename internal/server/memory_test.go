@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datalimit"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -60,13 +61,13 @@ func TestDataLimitWarnsAndChanges(t *testing.T) {
 			t.Fatalf("at 80 %% only %d znodes are allowed", n)
 		}
 		time.Sleep(100 * time.Millisecond)
-		if line := s.Log.Lines(shortOfMemory, "memory.dataLimit", `largestZnodes="/jobs (`, "(1 watches"); len(line) != 1 {
+		if line := s.Log.Lines(shortOfMemory, "memory.dataLimit", `znodes="/jobs (`, "(1 watches"); len(line) != 1 {
 			t.Fatalf("the log lacks the holders: %s", &s.Log)
 		}
 		time.Sleep(62 * time.Second)
 		warnings(2)
-		if n := fillJobs(t, c, 20); n != 8 {
-			t.Errorf("%d more znodes are allowed, want 8", n)
+		if n := fillJobs(t, c, 20); n != 7 {
+			t.Errorf("%d more znodes are allowed, want 7", n)
 		}
 		time.Sleep(time.Second)
 		warnings(3)
@@ -99,7 +100,7 @@ func TestPlannedMemoryOnlyWarns(t *testing.T) {
 }
 
 // TestTreeAboveTheDataLimit: a member takes a tree above its limit from the log, from a snapshot and from the
-// leader. With the automatic limit, only the largest top znode cannot grow then.
+// leader. The automatic limit then leaves a little room, which a leak cannot take.
 func TestTreeAboveTheDataLimit(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		var memory atomic.Int64
@@ -112,7 +113,7 @@ func TestTreeAboveTheDataLimit(t *testing.T) {
 		e.Stop(3)
 		c := servertest.Connect(t, e.Addr(e.Leader()))
 		mustCreate(t, c, "/other")
-		fillJobs(t, c, 150)
+		fillJobs(t, c, 120)
 		c.Close()
 		e.Stop(1)
 		e.Stop(2)
@@ -120,6 +121,10 @@ func TestTreeAboveTheDataLimit(t *testing.T) {
 		memory.Store(8 << 20) // the automatic limit is 1 MiB, and the ceiling 2 MiB
 		e.Start()
 		e.Leader()
+		leaked := fillJobs(t, servertest.Connect(t, e.Addr()), 10)
+		if leaked > 3 {
+			t.Errorf("/jobs grows by %d znodes", leaked)
+		}
 		for _, s := range e.Servers {
 			s.Log.Await(t, shortOfMemory)
 			c := servertest.Connect(t, s.Addr())
@@ -128,7 +133,7 @@ func TestTreeAboveTheDataLimit(t *testing.T) {
 				t.Errorf("/jobs grows through server %d", s.ID)
 			}
 			names, _, _, err := c.ChildrenWatch(t.Context(), "/jobs")
-			if len(names) != 150 || err != nil {
+			if len(names) != 120+leaked || err != nil {
 				t.Errorf("server %d has %d znodes: %v", s.ID, len(names), err)
 			}
 		}
@@ -140,6 +145,56 @@ func TestTreeAboveTheDataLimit(t *testing.T) {
 		}
 		if log := e.Server(3).Log.String(); strings.Contains(log, "level=ERROR") {
 			t.Error(log)
+		}
+	})
+}
+
+// TestEveryMemberNamesTheLeak: the leak is smaller than its neighbour, and a new leader gives it no more.
+func TestEveryMemberNamesTheLeak(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: map[string]string{"memory.dataLimit": "2M"}})
+		e.Start()
+		c := servertest.Connect(t, e.Addr(e.Leader()))
+		mustCreate(t, c, "/kafka")
+		for range 100 {
+			_, err := c.Create(t.Context(), "/kafka/t-", make([]byte, 10_000), zk.OpenACL, zk.Sequential)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		fillJobs(t, c, 200)
+		time.Sleep(2 * time.Minute)
+		for _, s := range e.Servers {
+			warnings := s.Log.Lines(shortOfMemory)
+			if last := warnings[len(warnings)-1]; !strings.Contains(last, `znodes="/jobs (`) {
+				t.Errorf("server %d: %s", s.ID, last)
+			}
+		}
+		s := e.Server(e.Leader())
+		if len(s.Log.Lines(shortOfMemory, "lastRefused=/jobs/j-")) == 0 {
+			t.Errorf("the leader does not name the refused path: %s", &s.Log)
+		}
+		e.Stop(e.Leader())
+		c = servertest.Connect(t, e.Addr(e.Leader()))
+		if n := fillJobs(t, c, 10); n != 0 {
+			t.Errorf("the new leader allows %d more znodes", n)
+		}
+		mustCreate(t, c, "/kafka/controller")
+	})
+}
+
+func TestConnectionsAreCounted(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, servertest.Options{})
+		account := s.Local().Pipe().Memory()
+		c := servertest.Connect(t, s.Addr())
+		if got := account.Use().Connections; got != datalimit.ConnectionBytes {
+			t.Errorf("a connection counts for %d bytes", got)
+		}
+		c.Close()
+		time.Sleep(time.Minute)
+		if got := account.Use().Connections; got != 0 {
+			t.Errorf("%d bytes are left", got)
 		}
 	})
 }

@@ -67,14 +67,15 @@ func TestTopShowsMemory(t *testing.T) {
 	}
 	p := answering(t,
 		server(`{"kind":"all","bytes":5000,"percent_of_limit":50}, {"kind":"znodes","name":"/jobs","bytes":4000,"percent_of_limit":40},
-			{"kind":"znodes","name":"/small","bytes":1000,"percent_of_limit":10}`),
+			{"kind":"znodes","name":"/small","bytes":1000,"grown_bytes":500,"grown_at":"/small/leak","percent_of_limit":10}`),
 		server(`{"kind":"all","bytes":8000,"percent_of_limit":80.5}, {"kind":"znodes","name":"/jobs","bytes":4000,"percent_of_limit":40},
 			{"kind":"watches","name":"c:1","session":"0x1","bytes":3000,"percent_of_limit":30},
 			{"kind":"sessions","name":"d","sessions":4,"bytes":2000,"percent_of_limit":20}`))
-	got := strings.Join(memoryTable(p.Poll(t.Context()).Top(usage.Orders[0], 3).Memory), "\n")
+	got := strings.Join(memoryTable(p.Poll(t.Context()).Top(usage.Orders[0], 4).Memory), "\n")
 	const want = `
  BYTES LIMIT%  MEMORY
     8k     80  all data of b:1
+    1k     10  /small: grown by 500 in /small/leak
     4k     40  /jobs
     3k     30  watches of c:1 0x1
     2k     20  4 sessions of d`

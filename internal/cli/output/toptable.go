@@ -102,13 +102,15 @@ func memoryTable(holders []usage.Holder) (lines []string) {
 		lines = []string{"", fmt.Sprintf(columns, "BYTES", "LIMIT%", "MEMORY")}
 	}
 	for _, h := range holders {
-		prefix := map[string]string{usage.AllData: "all data of ", usage.Watches: "watches of "}[h.Kind]
-		if h.Kind == usage.Sessions {
-			prefix = fmt.Sprintf("%d sessions of ", h.Sessions)
-		}
 		percent := usage.Value(math.Floor(float64(h.Percent)))
-		name := quoteUnprintable(strings.TrimSpace(h.Name + " " + h.Session))
-		lines = append(lines, fmt.Sprintf(columns, figure(usage.Value(h.Bytes)), figure(percent), prefix+name))
+		name := quoteUnprintable(h.String())
+		if h.Grown > 0 {
+			name += ": grown by " + figure(usage.Value(h.Grown))
+		}
+		if h.GrownAt != "" && h.GrownAt != h.Name {
+			name += " in " + quoteUnprintable(h.GrownAt)
+		}
+		lines = append(lines, fmt.Sprintf(columns, figure(usage.Value(h.Bytes)), figure(percent), name))
 	}
 	return lines
 }

@@ -9,6 +9,7 @@ import (
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
+	"paddock/internal/observe/usage"
 	"paddock/proto"
 )
 
@@ -43,7 +44,8 @@ type Diagnostics struct {
 	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
 	Clients []ClientFacts `json:"clients"`
 
-	MostSessions HostFacts `json:"most_sessions,omitzero"` // zero unless a host has many
+	MostSessions HostFacts     `json:"most_sessions,omitzero"` // zero unless a host has many
+	MostGrown    *usage.Holder `json:"most_grown,omitempty"`   // nil unless memory is short
 }
 
 // HostFacts is a host of clients, and the number of its sessions, with or without a connection.

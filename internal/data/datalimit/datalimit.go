@@ -3,19 +3,33 @@
 // Package datalimit decides which growth a server refuses, so that its data fits into its memory
 // (docs/internals/decisions/0022-growth-is-refused-before-memory-ends.md).
 //
-// The package has no state, clock or goroutine. Its callers count the bytes, and ask before they
-// add some. They never ask about what is committed.
+// One rule holds for a subtree, for the watches of a client and for the sessions of a host. Each may get back what it
+// has held during the shortage. Beyond that, it may grow by as much as it leaves free.
+//
+// The package has no clock or goroutine. Its callers count the bytes, and ask before they add some. They never ask
+// about what is committed.
 package datalimit
 
 // Use is the memory that a server's data holds, in bytes. Freed memory does not count, even while it
 // is resident: otherwise no delete would end a refusal.
-type Use struct{ Tree, Sessions, Watches int64 }
+type Use struct {
+	Tree, Watches, Sessions, Connections int64
 
-// SessionBytes is what one session counts for.
-const SessionBytes = 512
+	Ephemeral int64 // the part of Tree that Size.Ephemeral describes
+	TreeGrown int64 // the part of Tree that has come during this shortage
+}
 
 // Total returns the sum of all kinds.
-func (u Use) Total() int64 { return u.Tree + u.Sessions + u.Watches }
+func (u Use) Total() int64 { return u.Tree + u.Watches + u.clients() }
+
+func (u Use) clients() int64 { return u.Sessions + u.Connections }
+
+// What a client takes of the resident memory. TestTimedTenThousandConnections measures the first two.
+const (
+	SessionBytes    = 512
+	ConnectionBytes = 8 << 10 // half of it is a goroutine's stack
+	TLSBytes        = 6 << 10 // more, besides the buffer for records
+)
 
 // A Refusal is the reason for which growth is refused.
 type Refusal int
@@ -23,135 +37,133 @@ type Refusal int
 // The reasons. None is the result for growth that may happen.
 const (
 	None         Refusal = iota
-	LargestZnode         // a write below the largest top znode
+	_                    // largest_znode stays a label of the metrics, which queries may name
 	AnyZnode             // a write at the limit
-	ManyWatches          // a watch of a client that has many
+	ManyWatches          // a watch of a client whose watches have grown
 	AnyWatch             // a watch at the limit
-	Session              // a new session
-	GrowingZnode         // a write below a top znode that has grown much since memory became short
-	ManySessions         // a new session of a host that has many
+	Session              // a new session at the limit
+	GrowingZnode         // a write to a subtree that has grown
+	ManySessions         // a new session of a host whose sessions have grown
+	Connection           // a connection while the process is in danger
 	Refusals             // the number of values
 )
 
-var refusalNames = [Refusals]string{"none", "largest_znode", "any_znode", "many_watches", "any_watch", "session", "growing_znode", "many_sessions"}
+var refusalNames = [Refusals]string{"none", "largest_znode", "any_znode", "many_watches", "any_watch", "session",
+	"growing_znode", "many_sessions", "connection"}
 
 // String returns the reason's label in the metrics.
 func (r Refusal) String() string { return refusalNames[r] }
 
-// The stages, in percent of the limit.
-const (
-	warnAt  = 80
-	LargeAt = 90 // the large are refused
-
-	// No write to the largest top znode may take the use this far. The rest is reserved for the other subtrees.
-	largeUpTo = 95
-)
-
-// The stages of the sessions, in percent of their share.
-const (
-	UnusedSessionsAt = 50 // a session ends at once if a rule refuses its first connection
-	ManySessionsAt   = 80 // hosts that have many are refused
-)
+// RefuseAt is the percentage of a bound below which nothing is refused.
+const RefuseAt = 90
 
 // The shares that other kinds cannot take away, as fractions of the limit.
 const (
-	watchShare   = 8
-	sessionShare = 16
+	watchShare     = 8
+	clientShare    = 16
+	ephemeralShare = 16
 
-	leastSessions = 5120 // fit into any limit, and 4,096 of them for one host
-
-	// While sessions are short, a host may have this fraction of those that are still free.
-	hostShare = 4
+	leastClientShare = 5120 * SessionBytes
 )
 
-// The sizes of a client's watches. Long paths count by their bytes.
-const (
-	manyWatches    = 10_000
-	manyWatchBytes = manyWatches * 256
-	fewWatchBytes  = 16 << 10
-)
+// fewWatchBytes are the watches that any client gets as if it had brought them along, so that it can wait for a lock.
+const fewWatchBytes = 16 << 10
 
-// A Policy is the limit in force. The zero value refuses nothing.
-type Policy struct {
-	Limit    int64 // 0 is off
-	WarnFrom int64 // the use from which memory is short; 0 is never
-
-	restoreUpTo int64 // the use up to which clients get back the watches that they had
-	shedAbove   int64 // the use above which the process is in danger; 0 is unknown
-	inherited   int64 // see Next
+// A room is the memory that one kind of data may take.
+type room struct {
+	free   int64 // negative beyond the bound
+	plenty bool  // nothing is refused yet
 }
 
-// Reached reports whether bytes are at least that percentage of the limit.
-func (p Policy) Reached(bytes int64, percent int64) bool {
-	return p.Limit > 0 && bytes*100 >= p.Limit*percent
+func roomBelow(bound, used int64) room { return room{bound - used, used < bound/100*RefuseAt} }
+
+// orShare widens the room of a kind that takes so many bytes to a share of its own.
+func (r room) orShare(share, used int64) room {
+	return room{max(r.free, share-used), r.plenty || used <= share/2}
 }
 
-// Short reports whether the use deserves a warning.
-func (p Policy) Short(u Use) bool { return p.WarnFrom > 0 && u.Total() >= p.WarnFrom }
-
-// Tight reports whether Write may refuse more bytes. If not, the caller need not find the largest top znode.
-func (p Policy) Tight(u Use, more int64) bool {
-	return more > 0 && p.Reached(u.Tree+u.Sessions+more, LargeAt)
-}
-
-// A Target is the top znode to which a write adds.
-type Target struct {
-	Largest bool
-	Grown   int64 // bytes, since Tight has last been false
-}
-
-// Write judges a write that adds more bytes in sum.
-//
-// A top znode may grow by no more than it leaves free. So a leak that is spread over several of them, or that
-// is not the largest, stops short of the limit too.
-//
-// Watches do not count. They differ between members, and those of the leader must not stop the
-// writes of the whole ensemble.
-func (p Policy) Write(u Use, more int64, to Target) Refusal {
-	used := u.Tree + u.Sessions
+// judge applies the rule to a holder that has grown by so many bytes. A leak thus leaves as much as it has taken.
+func (r room) judge(grown int64, growing, full Refusal) Refusal {
 	switch {
-	case !p.Tight(u, more):
+	case r.plenty:
 		return None
-	case to.Largest && (p.Reached(used, LargeAt) || p.Reached(used+more, largeUpTo)):
-		return LargestZnode
-	case used+more > p.Limit:
-		return AnyZnode
-	case used+more+to.Grown > p.Limit:
-		return GrowingZnode
+	case r.free < 0:
+		return full
+	case grown > r.free:
+		return growing
 	}
 	return None
 }
 
-// A Watcher is what one connection watches.
-type Watcher struct {
-	Watches  int
-	Bytes    int64
-	Restored int64 // Bytes after its last setWatches
+// treeRoom ignores the server's clients as far as the memory allows. They differ between members, and those of the
+// leader should not stop the writes of the whole ensemble. But a leak must not push their watches out.
+func (p Policy) treeRoom(u Use) room {
+	return roomBelow(min(p.Limit, p.danger-u.Watches-u.clients()), u.Tree)
 }
 
-// WatchesFit reports whether Watch allows more bytes to any watcher.
+// Tight reports whether Write may refuse a write that leads to this use. If not, the caller need not find its Target.
+func (p Policy) Tight(after Use) bool { return p.Limit > 0 && !p.treeRoom(after).plenty }
+
+// A Target describes the subtrees to which a write adds, after that write.
+type Target struct {
+	Grown     Size  // since the shortage began
+	Regains   bool  // one of them holds no more than it has been allowed to hold before
+	TreeMost  int64 // the most that the whole tree has been allowed to hold
+	Ephemeral bool  // the write adds only to Use.Ephemeral
+}
+
+// Write judges a write that adds bytes, and leads to the use after.
+func (p Policy) Write(after Use, to Target) Refusal {
+	reserve := p.Limit / ephemeralShare
+	// A leak may have taken the memory that its neighbour under a common parent had freed, so this needs a bound too.
+	regains := to.Regains && after.Tree <= max(p.Limit+reserve, to.TreeMost)
+	if regains || !p.Tight(after) {
+		return None
+	}
+	r := p.treeRoom(after)
+	if to.Ephemeral {
+		r.free = max(r.free, -after.Ephemeral) + reserve // the other znodes cannot take the reserve
+		return r.judge(to.Grown.Ephemeral, GrowingZnode, AnyZnode)
+	}
+	return r.judge(to.Grown.All, GrowingZnode, AnyZnode)
+}
+
+// A Holding is the memory of a client's watches, or of a host's sessions, in bytes.
+type Holding struct {
+	Bytes int64
+	Grown int64 // since the shortage began
+	Most  int64 // the most that it has been since then, or more
+}
+
+// watchRoom is what the tree had left of the limit when the shortage began. So the watches of a client that starts
+// again keep their room beside a leak of znodes.
+func (p Policy) watchRoom(u Use, more int64) room {
+	bound := min(p.Limit+u.TreeGrown+u.clients(), p.ceiling)
+	return roomBelow(bound, u.Total()+more).orShare(p.Limit/watchShare, u.Watches+more)
+}
+
+// WatchesFit reports whether Watch allows more bytes to any client.
 func (p Policy) WatchesFit(u Use, more int64) bool {
-	withinShare := u.Watches+more <= p.Limit/watchShare/2
-	return withinShare || !p.Reached(u.Total()+more, LargeAt)
+	return p.Limit == 0 || p.watchRoom(u, more).plenty
 }
 
-// Watch judges new watches that take more bytes.
-func (p Policy) Watch(u Use, more int64, w Watcher) Refusal {
-	// A watch fires once, so a client must be able to set again as many as it has brought along.
-	usual := w.Bytes+more <= max(w.Restored, fewWatchBytes)
+// Watch judges a new watch that takes more bytes.
+func (p Policy) Watch(u Use, more int64, of Holding) Refusal {
 	switch {
 	case p.WatchesFit(u, more):
 		return None
-	case usual:
-		return p.Restore(u, more)
-	case w.Watches > manyWatches || w.Bytes+more > manyWatchBytes:
-		return ManyWatches
+	case of.Bytes+more <= of.Most: // a watch fires once, and its client sets it again
+		return p.watchUpTo(p.danger, u, more)
+	case of.Bytes+more <= fewWatchBytes && p.Restore(u, more) == None:
+		return None
 	}
-	return p.watchUpTo(p.Limit, u, more)
+	return p.watchRoom(u, more).judge(of.Grown+more, ManyWatches, AnyWatch)
 }
 
 // Restore judges a watch of a setWatches. The client has had it before, and relies on it.
-func (p Policy) Restore(u Use, more int64) Refusal { return p.watchUpTo(p.restoreUpTo, u, more) }
+func (p Policy) Restore(u Use, more int64) Refusal {
+	return p.watchUpTo(min(p.restoreUpTo+u.TreeGrown+u.clients(), p.ceiling), u, more)
+}
 
 func (p Policy) watchUpTo(bound int64, u Use, more int64) Refusal {
 	withinShare := u.Watches+more <= p.Limit/watchShare
@@ -161,35 +173,43 @@ func (p Policy) watchUpTo(bound int64, u Use, more int64) Refusal {
 	return AnyWatch
 }
 
-// MostSessions returns how many sessions fit into their share.
-func (p Policy) MostSessions() int64 { return max(p.Limit/sessionShare/SessionBytes, leastSessions) }
-
-// SessionsReached reports whether the sessions take at least that percentage of their share.
-func (p Policy) SessionsReached(u Use, percent int64) bool {
-	return p.Limit > 0 && u.Sessions/SessionBytes*100 >= p.MostSessions()*percent
-}
-
-// NewSession judges a new session of a host that has some already. A full tree does not matter, since only a
-// client with a session can delete.
-//
-// The fewer sessions are free, the smaller the hosts that are refused. So a leak on many hosts leaves room too.
-func (p Policy) NewSession(u Use, ofHost int) Refusal {
-	switch free := p.MostSessions() - u.Sessions/SessionBytes; {
-	case !p.SessionsReached(u, ManySessionsAt):
-		return None
-	case free <= 0:
-		return Session
-	case int64(ofHost)*hostShare >= free:
-		return ManySessions
-	}
-	return None
-}
-
 // Excess returns how many bytes of watches must go, by the end of their connections. Watches may use
-// the room that the tree leaves, but the leader lets the tree grow without regard to them.
+// the room that the tree leaves, but the leader does not know those of other members.
 func (p Policy) Excess(u Use) int64 {
-	if p.shedAbove == 0 {
+	if p.Limit == 0 {
 		return 0
 	}
-	return max(0, min(u.Total()-p.shedAbove, u.Watches-p.Limit/watchShare))
+	return max(0, min(u.Total()-p.danger, u.Watches-p.Limit/watchShare))
+}
+
+func (p Policy) clientShare() int64 { return max(p.Limit/clientShare, leastClientShare) }
+
+// clientRoom reaches beyond the limit, which leaves a reserve for connections. A full tree leaves them their share,
+// since only a client with a session can delete.
+func (p Policy) clientRoom(u Use) room {
+	bound := min(max(p.Limit, u.Tree+u.Watches)+max(p.Limit/4, leastClientReserve), p.ceiling)
+	return roomBelow(bound, u.Total()).orShare(p.clientShare(), u.clients())
+}
+
+// SessionsFit reports whether NewSession allows a session to any host.
+func (p Policy) SessionsFit(u Use) bool { return p.Limit == 0 || p.clientRoom(u).plenty }
+
+// NewSession judges a new session of a host. Its connection is part of u.
+func (p Policy) NewSession(u Use, of Holding) Refusal {
+	regains := of.Bytes < of.Most && u.Total() <= p.danger
+	if regains || p.SessionsFit(u) {
+		return None
+	}
+	return p.clientRoom(u).judge(of.Grown, ManySessions, Session)
+}
+
+// Crowded reports whether there are so many sessions that an unused one should not wait for its expiry.
+func (p Policy) Crowded(u Use) bool { return p.Limit > 0 && u.Sessions >= p.clientShare()/2 }
+
+// Connect judges a new connection. It may bring a session back, or an operator's command, so only danger refuses it.
+func (p Policy) Connect(u Use) Refusal {
+	if p.Limit == 0 || u.Total() <= p.danger || u.Connections <= 2*p.clientShare() {
+		return None
+	}
+	return Connection
 }

@@ -6,150 +6,172 @@ import "testing"
 
 const mib = 1 << 20
 
-// hundred has a limit of 100 MiB, so the MiB of the tables are also percentages.
-var hundred = Policy{}.Next(100*mib, 1024*mib, Use{})
+var (
+	// hundred has a limit of 100 MiB, so the MiB of the tables are also percentages.
+	hundred = New(Settings{Limit: 100 * mib, Memory: 1024 * mib})
+	// small has a limit of 168 MiB, and a ceiling of 208 MiB.
+	small = New(Settings{Limit: Automatic, Memory: 256 * mib})
+)
 
-func use(tree, sessions, watches int64) Use { return Use{tree * mib, sessions * mib, watches * mib} }
+// inMiB returns u, whose figures are MiB, in bytes.
+func inMiB(u Use) Use {
+	return Use{u.Tree * mib, u.Watches * mib, u.Sessions * mib, u.Connections * mib, u.Ephemeral * mib, u.TreeGrown * mib}
+}
 
 func TestWrite(t *testing.T) {
+	grown := func(n int64) Target { return Target{Grown: Size{All: n * mib}} }
+	lock := func(n int64) Target { return Target{Grown: Size{50 * mib, n * mib}, Ephemeral: true} }
 	for _, tc := range []struct {
-		name            string
-		use             Use
-		more            int64
-		largest, others Refusal
+		name   string
+		policy Policy
+		after  Use
+		to     Target
+		want   Refusal
 	}{
-		{"a warning refuses nothing", use(85, 0, 0), 100, None, None},
-		{"the write that reaches 90 %", use(89, 0, 0), 2 * mib, None, None},
-		{"a write that would take the last part", use(89, 0, 0), 7 * mib, LargestZnode, None},
-		{"90 %", use(90, 0, 0), 100, LargestZnode, None},
-		{"sessions count", use(85, 5, 0), 100, LargestZnode, None},
-		{"watches do not count", use(50, 0, 60), 100, None, None},
-		{"exactly to the limit", use(99, 0, 0), mib, LargestZnode, None},
-		{"beyond the limit", use(99, 0, 0), mib + 1, LargestZnode, AnyZnode},
-		{"nothing more, above the limit", use(200, 0, 0), 0, None, None},
-		{"less, above the limit", use(200, 0, 0), -1, None, None},
+		{"a warning refuses nothing", hundred, Use{Tree: 89}, grown(50), None},
+		{"as much as it leaves free", hundred, Use{Tree: 92}, grown(8), None},
+		{"more than that", hundred, Use{Tree: 92}, grown(9), GrowingZnode},
+		{"beyond the limit", hundred, Use{Tree: 101}, grown(0), AnyZnode},
+		{"what it had", hundred, Use{Tree: 105}, Target{Regains: true}, None},
+		{"what a leak has taken meanwhile", hundred, Use{Tree: 107}, Target{Regains: true}, AnyZnode},
+		{"what it had, far above the limit", hundred, Use{Tree: 200}, Target{Regains: true, TreeMost: 200 * mib}, None},
+		{"clients do not count", hundred, Use{Tree: 50, Watches: 60, Connections: 60}, grown(50), None},
+		{"unless they would have to go", small, Use{Tree: 90, Watches: 120}, grown(10), GrowingZnode},
+		{"a lock beside a full tree", hundred, Use{Tree: 101, Ephemeral: 1}, lock(1), None},
+		{"a lock far above the limit", hundred, Use{Tree: 200, Ephemeral: 1}, lock(1), None},
+		{"a lock beside many steady ones", hundred, Use{Tree: 100, Ephemeral: 50}, lock(1), None},
+		{"a leak of ephemeral znodes", hundred, Use{Tree: 94, Ephemeral: 14}, lock(14), GrowingZnode},
+		{"that leak after many restarts", hundred, Use{Tree: 207, Ephemeral: 7}, lock(0), AnyZnode},
 	} {
-		if l, o := hundred.Write(tc.use, tc.more, Target{Largest: true}), hundred.Write(tc.use, tc.more, Target{}); l != tc.largest || o != tc.others {
-			t.Errorf("%s: %v for the largest and %v for others, want %v and %v", tc.name, l, o, tc.largest, tc.others)
+		if got := tc.policy.Write(inMiB(tc.after), tc.to); got != tc.want {
+			t.Errorf("%s: %v, want %v", tc.name, got, tc.want)
 		}
 	}
 }
 
 func TestWatch(t *testing.T) {
 	var (
-		automatic = Policy{}.Next(Automatic, 256*mib, Use{}) // 168 MiB, with a ceiling of 208 MiB
-		few       = Watcher{Watches: 3, Bytes: 400}
-		some      = Watcher{Watches: 5000, Bytes: 700_000}
-		many      = Watcher{Watches: 10_001, Bytes: 1_400_000}
-		long      = Watcher{Watches: 30, Bytes: 3 * mib}
-		returned  = Watcher{Watches: 1e6, Bytes: 140*mib - 200, Restored: 140 * mib}
+		few    = Holding{Bytes: 400, Grown: 400, Most: 400}
+		some   = Holding{Bytes: mib, Grown: mib, Most: mib}
+		leak   = Holding{Bytes: 11 * mib, Grown: 11 * mib, Most: 11 * mib}
+		steady = Holding{Bytes: 60*mib - 200, Grown: 30 * mib, Most: 60 * mib} // one of its watches has fired
 	)
 	for _, tc := range []struct {
 		name           string
 		policy         Policy
 		use            Use
-		watcher        Watcher
+		of             Holding
 		watch, restore Refusal
 	}{
-		{"many below 90 %", hundred, use(10, 0, 79), many, None, None},
-		{"many at 90 %", hundred, use(10, 0, 80), many, ManyWatches, None},
-		{"long paths at 90 %", hundred, use(10, 0, 80), long, ManyWatches, None},
-		{"some at 90 %", hundred, use(10, 0, 80), some, None, None},
-		{"some at the limit", hundred, use(10, 0, 90), some, AnyWatch, AnyWatch},
-		{"few at the limit", hundred, use(10, 0, 90), few, AnyWatch, AnyWatch},
-		{"many beside a full tree", hundred, use(100, 0, 2), many, None, None},
-		{"many leave half of the share", hundred, use(100, 0, 7), many, ManyWatches, None},
-		{"some in the rest of the share", hundred, use(100, 0, 12), some, None, None},
-		{"some beyond the share", hundred, use(100, 0, 13), some, AnyWatch, AnyWatch},
-		{"some above the automatic limit", automatic, use(10, 0, 180), some, AnyWatch, None},
-		{"few above the automatic limit", automatic, use(10, 0, 180), few, None, None},
-		{"a fired watch of a client that has brought many", automatic, use(10, 0, 180), returned, None, None},
-		{"at the ceiling", automatic, use(10, 0, 198), few, AnyWatch, AnyWatch},
+		{"a leak below 90 %", hundred, Use{Tree: 10, Watches: 79}, leak, None, None},
+		{"a leak at 90 %", hundred, Use{Tree: 10, Watches: 80}, leak, ManyWatches, None},
+		{"some at 90 %", hundred, Use{Tree: 10, Watches: 80}, some, None, None},
+		{"some at the limit", hundred, Use{Tree: 10, Watches: 90}, some, AnyWatch, AnyWatch},
+		{"few at the limit", hundred, Use{Tree: 10, Watches: 90}, few, AnyWatch, AnyWatch},
+		{"a steady client above the limit", hundred, Use{Tree: 90, Watches: 60}, steady, None, AnyWatch},
+		{"a leak beside a full tree", hundred, Use{Tree: 100, Watches: 2}, leak, None, None},
+		{"a leak leaves half of the share", hundred, Use{Tree: 100, Watches: 7}, leak, ManyWatches, None},
+		{"some in the rest of the share", hundred, Use{Tree: 100, Watches: 11}, some, None, None},
+		{"some beside a leak of znodes", hundred, Use{Tree: 90, TreeGrown: 40, Watches: 30}, some, None, None},
+		{"some beside a leak of connections", small, Use{Tree: 10, Watches: 90, Connections: 87}, some, None, None},
+		{"some above the automatic limit", small, Use{Tree: 10, Watches: 180}, some, AnyWatch, None},
+		{"few above the automatic limit", small, Use{Tree: 10, Watches: 180}, few, None, None},
+		{"few at the ceiling", small, Use{Tree: 10, Watches: 190, Connections: 8}, few, AnyWatch, AnyWatch},
+		{"a steady client at the ceiling", small, Use{Tree: 10, Watches: 198}, steady, None, AnyWatch},
 	} {
-		if w, r := tc.policy.Watch(tc.use, 140, tc.watcher), tc.policy.Restore(tc.use, 140); w != tc.watch || r != tc.restore {
+		u := inMiB(tc.use)
+		if w, r := tc.policy.Watch(u, 140, tc.of), tc.policy.Restore(u, 140); w != tc.watch || r != tc.restore {
 			t.Errorf("%s: %v for a new watch and %v for setWatches, want %v and %v", tc.name, w, r, tc.watch, tc.restore)
 		}
 	}
 }
 
 func TestNewSession(t *testing.T) {
+	var (
+		some   = Holding{Bytes: mib, Grown: mib, Most: mib}
+		leak   = Holding{Bytes: 50 * mib, Grown: 50 * mib, Most: 50 * mib}
+		steady = Holding{Bytes: 50*mib - SessionBytes, Grown: 30 * mib, Most: 50 * mib} // one has ended
+		tiny   = New(Settings{Limit: mib})
+	)
 	for _, tc := range []struct {
-		name   string
-		policy Policy
-		use    Use
-		ofHost int
-		want   Refusal
+		name             string
+		policy           Policy
+		use              Use
+		of               Holding
+		session, connect Refusal
 	}{
-		{"all else is full", hundred, use(200, 6, 50), 0, None},
-		{"the share is full", hundred, use(0, 7, 0), 0, Session},
-		{"one host below 80 %", hundred, use(0, 4, 0), 8192, None},
-		{"one host at 80 %", hundred, use(0, 5, 0), 10_240, ManySessions},
-		{"another host at 80 %", hundred, use(0, 5, 0), 200, None},
-		{"that host at 96 %", hundred, use(0, 6, 0), 200, ManySessions},
-		{"a tiny limit", Policy{Limit: mib}, Use{Tree: mib, Sessions: 4095 * SessionBytes}, 4095, None},
+		{"abandoned sessions in an empty server", small, Use{Sessions: 100}, leak, None, None},
+		{"a leak at 90 % of the ceiling", small, Use{Tree: 140, Connections: 50}, leak, ManySessions, None},
+		{"another host then", small, Use{Tree: 140, Connections: 50}, some, None, None},
+		{"that host above the ceiling", small, Use{Tree: 140, Connections: 70}, some, Session, None},
+		{"a steady host there", small, Use{Tree: 140, Connections: 70}, steady, None, None},
+		{"danger", small, Use{Tree: 140, Connections: 80}, steady, Session, Connection},
+		{"all else is full", small, Use{Tree: 200, Watches: 20, Connections: 6}, some, None, None},
+		{"a tiny limit", tiny, Use{Tree: 1, Connections: 50}, leak, None, None},
+		{"a leak under that limit", tiny, Use{Tree: 1, Connections: 60}, leak, ManySessions, None},
+		{"a tree far above a limit that is set", hundred, Use{Tree: 500, Connections: 20}, leak, ManySessions, None},
 	} {
-		if got := tc.policy.NewSession(tc.use, tc.ofHost); got != tc.want {
-			t.Errorf("%s: %v, want %v", tc.name, got, tc.want)
+		u := inMiB(tc.use)
+		if s, c := tc.policy.NewSession(u, tc.of), tc.policy.Connect(u); s != tc.session || c != tc.connect {
+			t.Errorf("%s: %v for a session and %v for a connection, want %v and %v", tc.name, s, c, tc.session, tc.connect)
 		}
 	}
 }
 
 func TestExcess(t *testing.T) {
-	automatic := Policy{}.Next(Automatic, 256*mib, Use{})
 	for _, tc := range []struct {
 		name   string
 		policy Policy
 		use    Use
 		want   int64
 	}{
-		{"at the ceiling", automatic, use(58, 0, 150), 0},
-		{"the tree has grown", automatic, use(100, 0, 150), 35*mib + mib/2},
-		{"the share stays", automatic, use(230, 0, 22), mib},
-		{"a low limit in a large memory", hundred, use(90, 0, 90), 0},
+		{"at the ceiling", small, Use{Tree: 58, Watches: 150}, 0},
+		{"the tree has grown", small, Use{Tree: 100, Watches: 150}, 35*mib + mib/2},
+		{"the share stays", small, Use{Tree: 230, Watches: 22}, mib},
+		{"a low limit in a large memory", hundred, Use{Tree: 90, Watches: 90}, 0},
 	} {
-		if got := tc.policy.Excess(tc.use); got != tc.want {
+		if got := tc.policy.Excess(inMiB(tc.use)); got != tc.want {
 			t.Errorf("%s: %d bytes, want %d", tc.name, got, tc.want)
 		}
 	}
 }
 
 func TestOff(t *testing.T) {
-	u := use(1000, 1000, 1000)
-	for name, p := range map[string]Policy{"0": Policy{}.Next(0, 256*mib, u), "unknown memory": Policy{}.Next(Automatic, 0, u)} {
-		refusals := [...]Refusal{p.Write(u, 1, Target{Largest: true, Grown: 1e9}), p.Watch(u, 1, Watcher{Watches: 1e6, Bytes: 1e9}), p.Restore(u, 1), p.NewSession(u, 1e6)}
-		if refusals != [4]Refusal{} || p.Excess(u) != 0 || p.Short(u) {
+	u, leak := inMiB(Use{Tree: 1000, Watches: 1000, Sessions: 1000, Connections: 1000}), Holding{1e9, 1e9, 1e9}
+	for name, p := range map[string]Policy{
+		"the zero value": {},
+		"0":              New(Settings{Memory: 256 * mib, Planned: 64 * mib}),
+		"unknown memory": New(Settings{Limit: Automatic, Inherited: u.Tree}),
+	} {
+		refusals := [...]Refusal{p.Write(u, Target{Grown: Size{All: 1e9}}), p.Watch(u, 1, leak), p.Restore(u, 1),
+			p.NewSession(u, leak), p.Connect(u)}
+		if refusals != [5]Refusal{} || p.Excess(u) != 0 || p.Short(u) {
 			t.Errorf("%s: refusals %v, excess %d", name, refusals, p.Excess(u))
 		}
 	}
 }
 
-func TestAutomaticLimit(t *testing.T) {
+func TestLimitAndWarning(t *testing.T) {
 	for _, tc := range []struct {
-		name   string
-		memory int64
-		trees  []int64 // one after the other
-		want   int64
+		name                                string
+		setting, memory, planned, inherited int64
+		limit, warnsOf                      int64
 	}{
-		{"a tiny container", 32, []int64{0}, 4},
-		{"a small container", 256, []int64{0}, 168},
-		{"a machine", 16384, []int64{0}, 12264},
-		{"a restart with a full tree gains nothing", 256, []int64{168}, 168},
-		{"a larger tree stands at 95 %", 256, []int64{190}, 200},
-		{"its growth gains nothing", 256, []int64{190, 195, 199, 199}, 200},
-		{"the limit sinks with it", 256, []int64{190, 171}, 180},
-		{"and does not rise again", 256, []int64{190, 100, 167}, 168},
-		{"a tree from the leader", 256, []int64{0, 190}, 200},
-		{"never above the ceiling", 256, []int64{230}, 208},
+		{"a tiny container", Automatic, 32, 0, 0, 4, 4},
+		{"a small container", Automatic, 256, 0, 0, 168, 168},
+		{"a machine", Automatic, 16384, 0, 0, 12264, 12264},
+		{"a restart with a full tree gains nothing", Automatic, 256, 0, 168, 168, 168},
+		{"a larger tree stands at 95 %", Automatic, 256, 0, 171, 180, 180},
+		{"at most halfway to the ceiling", Automatic, 256, 0, 230, 188, 188},
+		{"a limit that is set", 100 * mib, 256, 0, 190, 100, 100},
+		{"a planned memory", Automatic, 16384, 1024, 2000, 12264, 744},
+		{"a plan above the memory", Automatic, 256, 1024, 0, 168, 168},
+		{"a plan and an unknown memory", Automatic, 0, 1024, 0, 0, 744},
+		{"a plan and a limit that is set", 2000 * mib, 16384, 1024, 0, 2000, 2000},
 	} {
-		var p Policy
-		for _, tree := range tc.trees {
-			p = p.Next(Automatic, tc.memory*mib, use(tree, 0, 0))
+		p := New(Settings{tc.setting, tc.memory * mib, tc.planned * mib, tc.inherited * mib})
+		if p.Limit != tc.limit*mib || p.WarnFrom != Warning(tc.warnsOf*mib) {
+			t.Errorf("%s: %+v, want a limit of %d MiB, and the warning of %d MiB", tc.name, p, tc.limit, tc.warnsOf)
 		}
-		if p.Limit != tc.want*mib {
-			t.Errorf("%s: %d bytes, want %d MiB", tc.name, p.Limit, tc.want)
-		}
-	}
-	if p := (Policy{}).Next(100*mib, 256*mib, use(190, 0, 0)); p.Limit != 100*mib {
-		t.Errorf("a limit that is set has become %d", p.Limit)
 	}
 }

@@ -7,12 +7,23 @@ package datalimit
 // Automatic is the value of memory.dataLimit that follows the memory.
 const Automatic = -1
 
-// Default returns the automatic limit. The reserve is for the program, requests, answers, garbage and
-// the buffers between members, and for the shares of watches and sessions beside a full tree.
+const (
+	warnAt      = 80 // percent of the limit
+	inheritedAt = 95 // percent of the limit that a tree above the default takes
+
+	leastClientReserve = 64 << 20 // what sessions and connections may take beyond a small limit, if the memory has it
+	unbounded          = 1 << 55
+)
+
+// Default returns the automatic limit. The reserve is for the program, connections, requests, answers, garbage and
+// the buffers between members, and for the shares of other kinds beside a full tree.
 func Default(memory int64) int64 { return max(memory-memory/4-24<<20, memory/8) }
 
 // Ceiling returns the most data with which a calm server stays alive.
 func Ceiling(memory int64) int64 { return max(memory-memory/8-16<<20, memory/4) }
+
+// Warning returns the use from which memory is short under a limit.
+func Warning(limit int64) int64 { return limit * warnAt / 100 }
 
 // Buffer returns the size of each buffer of transactions in a member. The reserve of Default must hold them.
 func Buffer(memory int64) int64 {
@@ -23,39 +34,62 @@ func Buffer(memory int64) int64 {
 	return min(max(memory/16, least), most)
 }
 
-// Next returns the policy that follows p. setting is memory.dataLimit.
-//
-// A tree above the automatic limit has not grown under that limit: it comes from an earlier version, a larger
-// leader or a larger container. The limit then rises as far as the memory allows, until only the largest top znode
-// is refused. Otherwise an upgrade would stop the locks of all applications. The limit sinks again with the tree.
-func (p Policy) Next(setting, memory int64, u Use) Policy {
-	automatic := func(inherited int64) int64 {
-		return max(Default(memory), min(inherited*100/largeUpTo, Ceiling(memory)))
-	}
-	next := Policy{Limit: setting, restoreUpTo: setting, inherited: min(p.inherited, u.Tree+u.Sessions)}
-	if u.Tree > automatic(p.inherited) {
-		next.inherited = u.Tree + u.Sessions
-	}
-	if setting == Automatic {
-		next.Limit = automatic(next.inherited)
-		next.restoreUpTo = Ceiling(memory)
-	}
-	next.WarnFrom = Warning(next.Limit)
-	if next.Limit > 0 && memory > 0 {
-		most := max(next.Limit, Ceiling(memory))
-		next.shedAbove = most + most/32 // so that no single create disconnects a client that was just admitted
-	}
-	return next
+// A Policy is the limit in force. The zero value refuses nothing.
+type Policy struct {
+	Limit    int64 // 0 is off
+	WarnFrom int64 // the use at which a shortage begins; 0 is never
+
+	restoreUpTo int64 // the use up to which clients get back the watches that they had
+	ceiling     int64 // the use up to which anything may grow
+	danger      int64 // a little more, for those that do not grow
 }
 
-// Warning returns the use from which memory is short under a limit.
-func Warning(limit int64) int64 { return limit * warnAt / 100 }
+// Settings are what a Policy follows from, in bytes.
+type Settings struct {
+	Limit     int64 // memory.dataLimit
+	Memory    int64 // at which the server would be killed
+	Planned   int64 // a memory that moves only the warning, such as -Xmx; 0 is none
+	Inherited int64 // see Growth.Inherited
+}
 
-// Planned returns p with the warning of a server that has only the planned memory, if that comes earlier.
-func (p Policy) Planned(memory int64) Policy {
-	warnFrom := Warning(Default(memory))
-	if warnFrom > 0 && (p.WarnFrom == 0 || warnFrom < p.WarnFrom) {
-		p.WarnFrom = warnFrom
+// New returns the policy for the settings.
+func New(s Settings) Policy {
+	p := Policy{Limit: s.Limit, restoreUpTo: s.Limit, ceiling: unbounded}
+	if s.Limit == Automatic {
+		p.Limit, p.restoreUpTo = automatic(s), Ceiling(s.Memory)
+	}
+	if s.Memory > 0 {
+		p.ceiling = max(p.Limit, Ceiling(s.Memory))
+	}
+	p.danger = p.ceiling + p.ceiling/32
+	p.WarnFrom = Warning(p.Limit)
+	planned := Warning(Default(s.Planned))
+	comesFirst := planned > 0 && (p.WarnFrom == 0 || planned < p.WarnFrom)
+	if s.Limit == Automatic && comesFirst {
+		p.WarnFrom = planned
 	}
 	return p
+}
+
+// automatic returns the default limit. A tree above it has not grown under that limit: it comes from an earlier
+// version, a larger leader or a larger container. The limit then rises, so that its applications can still create a
+// znode before they delete one. It rises at most halfway to the ceiling, since a leak gains a little at each restart.
+func automatic(s Settings) int64 {
+	limit := Default(s.Memory)
+	if s.Inherited <= limit {
+		return limit
+	}
+	return min(s.Inherited*100/inheritedAt, (limit+Ceiling(s.Memory))/2)
+}
+
+// Short reports whether the use begins a shortage, and deserves a warning.
+func (p Policy) Short(u Use) bool { return p.WarnFrom > 0 && u.Total() >= p.WarnFrom }
+
+// ended reports whether the use ends a shortage. That takes more than a few deletes: a leak would take their memory,
+// and a new shortage would not know who had freed it.
+func (p Policy) ended(u Use) bool { return p.WarnFrom == 0 || u.Total() < p.WarnFrom-p.WarnFrom/16 }
+
+// Reached reports whether bytes are at least that percentage of the limit.
+func (p Policy) Reached(bytes int64, percent int64) bool {
+	return p.Limit > 0 && bytes*100 >= p.Limit*percent
 }

@@ -2,11 +2,6 @@
 
 package session
 
-import (
-	"cmp"
-	"slices"
-)
-
 // This file counts the sessions of each host. A server knows only the hosts that have connected to it.
 
 // SetHost makes a session count for the host of its client, until the session ends or gets another host.
@@ -18,40 +13,60 @@ func (t *Tracker) SetHost(s *Session, host string) {
 	}
 }
 
-func (t *Tracker) setHost(s *Session, host string) {
-	switch {
-	case s.host == "":
-	case t.byHost[s.host] == 1:
+func (t *Tracker) setHost(s *Session, addr string) {
+	if old := t.byHost[s.host]; old != nil {
+		old.Sessions--
+		old.Grown--
+	}
+	if addr != "" {
+		h := t.byHost[addr]
+		if h == nil {
+			h = &Host{Addr: addr}
+			t.byHost[addr] = h
+		}
+		h.Sessions++
+		h.Grown++
+		h.Most = max(h.Most, h.Sessions)
+	}
+	if old := t.byHost[s.host]; old != nil && old.Sessions == 0 {
 		delete(t.byHost, s.host)
-	default:
-		t.byHost[s.host]--
 	}
-	s.host = host
-	if host != "" {
-		t.byHost[host]++
-	}
+	s.host = addr
 }
 
-// OfHost returns the number of a host's sessions, with or without a connection.
-func (t *Tracker) OfHost(host string) int {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return t.byHost[host]
-}
-
-// A Host is an address of clients, and the number of their sessions.
+// A Host is an address of clients, and the number of their sessions, with or without a connection.
 type Host struct {
 	Addr     string
 	Sessions int
+	Grown    int // since MarkHosts
+	Most     int // the highest number since then
 }
 
-// Hosts returns the n hosts with most sessions, the largest first.
-func (t *Tracker) Hosts(n int) (list []Host) {
+// Host returns the sessions of the host with that address.
+func (t *Tracker) Host(addr string) Host {
 	t.mu.RLock()
-	for addr, sessions := range t.byHost {
-		list = append(list, Host{addr, sessions})
+	defer t.mu.RUnlock()
+	if h := t.byHost[addr]; h != nil {
+		return *h
 	}
-	t.mu.RUnlock()
-	slices.SortFunc(list, func(a, b Host) int { return cmp.Or(cmp.Compare(b.Sessions, a.Sessions), cmp.Compare(a.Addr, b.Addr)) })
-	return list[:min(n, len(list))]
+	return Host{Addr: addr}
+}
+
+// Hosts returns all hosts that have sessions, in no order.
+func (t *Tracker) Hosts() (list []Host) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for _, h := range t.byHost {
+		list = append(list, *h)
+	}
+	return list
+}
+
+// MarkHosts records that the present sessions are no growth.
+func (t *Tracker) MarkHosts() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, h := range t.byHost {
+		h.Grown, h.Most = 0, h.Sessions
+	}
 }

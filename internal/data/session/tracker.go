@@ -25,7 +25,7 @@ type Tracker struct {
 	mu       sync.RWMutex
 	byID     map[int64]*Session
 	buckets  map[int64]*Session // from a deadline to the first of a ring of sessions
-	byHost   map[string]int     // see hosts.go
+	byHost   map[string]*Host   // see hosts.go
 	pausedAt int64              // ms, of the last call of Pause
 }
 
@@ -61,7 +61,7 @@ const nowhere = math.MinInt64
 // NewTracker returns a Tracker without sessions. tickMs is the server's
 // tickTime in milliseconds.
 func NewTracker(tickMs int64) *Tracker {
-	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{}, byHost: map[string]int{}}
+	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{}, byHost: map[string]*Host{}}
 }
 
 // end is the end of the tick in which ms lies.

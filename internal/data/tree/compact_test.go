@@ -81,7 +81,7 @@ func TestSparseMemoryComesBack(t *testing.T) {
 						previous.Close()
 					}
 					applyBody(tr, proto.OpCreate, &proto.CreateTxn{Path: f.path(i), Data: f.value(i), ACL: openList, ParentCversion: -1})
-					allowed = max(allowed, v.Held())
+					allowed = max(allowed, v.Held().All)
 					if tr.resident() > allowed+slack {
 						t.Fatalf("%d bytes are resident, though the tree has never held more than %d", tr.resident(), allowed)
 					}
@@ -101,8 +101,8 @@ func TestSparseMemoryComesBack(t *testing.T) {
 			longView.Close()
 			thin(tc.second)
 			tr.Trim()
-			if tr.resident() > v.Held()+slack || tr.mayShrink.Load() {
-				t.Errorf("after Trim, %d bytes are resident for %d", tr.resident(), v.Held())
+			if tr.resident() > v.Held().All+slack || tr.mayShrink.Load() {
+				t.Errorf("after Trim, %d bytes are resident for %d", tr.resident(), v.Held().All)
 			}
 			for _, f := range []filling{tc.first, tc.second} {
 				for i := 0; i < f.count; i += keepEach {
@@ -168,7 +168,7 @@ func TestSparseACLsArePacked(t *testing.T) {
 			applyBody(tr, proto.OpDelete, &proto.DeleteTxn{Path: path})
 		}
 	}
-	held := v.Held()
+	held := v.Held().All
 	tr.Trim()
 	moved := 0
 	for i, was := range old {
@@ -180,7 +180,7 @@ func TestSparseACLsArePacked(t *testing.T) {
 			moved++
 		}
 	}
-	if moved < len(old)*2/3 || v.Held() != held {
-		t.Errorf("%d of %d lists have moved, and the tree holds %d bytes, not %d", moved, len(old), v.Held(), held)
+	if moved < len(old)*2/3 || v.Held().All != held {
+		t.Errorf("%d of %d lists have moved, and the tree holds %d bytes, not %d", moved, len(old), v.Held().All, held)
 	}
 }

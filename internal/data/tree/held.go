@@ -5,9 +5,9 @@ package tree
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"unsafe"
 
+	"paddock/internal/data/datalimit"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -44,13 +44,25 @@ func (t *Tree) Held() (znodes, acls int64) { return t.heldZnodes.Load(), t.heldA
 
 // publishMemory updates the counts that are read without the lock.
 func (t *Tree) publishMemory() {
-	t.heldZnodes.Store(t.znodeBytes)
+	t.heldZnodes.Store(t.znodes.All)
 	t.heldACLs.Store(t.acls.bytes)
+	t.growth.Resize(View{t: t}.Held())
 	t.mayShrink.Store(t.countEmpty() > keptEmpty || t.arena.sparse || t.nodes.sparse() || t.acls.sparse())
 }
 
-// Held returns the bytes of all znodes and ACLs.
-func (v View) Held() int64 { return v.t.znodeBytes + v.t.acls.bytes }
+// Held returns the size of all znodes and ACLs.
+func (v View) Held() datalimit.Size { return v.t.znodes.Plus(datalimit.Size{All: v.t.acls.bytes}) }
+
+// Growth returns the account of what has grown while memory is short.
+func (t *Tree) Growth() *datalimit.Growth { return &t.growth }
+
+// SizeOf returns the size of so many bytes of a znode with that ephemeralOwner.
+func SizeOf(bytes, owner int64) datalimit.Size {
+	if owner == 0 {
+		return datalimit.Size{All: bytes}
+	}
+	return datalimit.Size{All: bytes, Ephemeral: bytes}
+}
 
 // ACLAdds returns what the tree would hold more if a znode got the list.
 func (v View) ACLAdds(list []proto.ACL) int64 {
@@ -81,18 +93,6 @@ type Holder struct {
 	Name  string // without the slash; "" for the root
 	Bytes int64
 }
-
-// HolderOf returns the name of the holder that a znode counts for.
-func HolderOf(path string) string {
-	name, _, below := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	if !below {
-		return ""
-	}
-	return name
-}
-
-// NumHolders returns how many holders Largest visits.
-func (v View) NumHolders() int { return len(v.t.holders.byName) }
 
 // HeldBy returns the bytes of the holder with that name.
 func (v View) HeldBy(name string) int64 {
@@ -156,9 +156,25 @@ func (t *Tree) holderOf(n *node) *Holder {
 // hold counts more bytes for a znode, or fewer.
 func (t *Tree) hold(n *node, bytes int64) {
 	if bytes != 0 {
-		t.znodeBytes += bytes
+		change := SizeOf(bytes, n.owner)
+		t.znodes = t.znodes.Plus(change)
 		t.holders.add(t.holderOf(n), bytes)
+		t.countGrowth(n, change)
 	}
+}
+
+// countGrowth reports the change of a znode while memory is short.
+func (t *Tree) countGrowth(n *node, change datalimit.Size) {
+	if t.growth.Shortage() == 0 {
+		return
+	}
+	path := t.scratchPath[:0]
+	if n.parent != 0 {
+		path = t.appendPath(path, n.parent)
+		path = append(path, '/')
+		path = append(path, t.name(n)...)
+	}
+	t.growth.Add(unsafe.String(unsafe.SliceData(path), len(path)), change)
 }
 
 // holdACL counts a znode's list for its holder, unless the list has a holder.
@@ -166,6 +182,7 @@ func (t *Tree) holdACL(n *node) {
 	if e := &t.acls.lists[n.acl]; n.acl != openACL && e.holder == nil {
 		e.holder = t.holderOf(n)
 		t.holders.add(e.holder, e.holds())
+		t.countGrowth(n, datalimit.Size{All: e.holds()})
 	}
 }
 
@@ -177,10 +194,18 @@ func (t *Tree) dropACL(id aclID) {
 	t.acls.drop(id)
 }
 
+// dropACLOf releases a znode's list. If that frees the list, the znode's subtrees have shrunk.
+func (t *Tree) dropACLOf(n *node) {
+	if e := &t.acls.lists[n.acl]; e.refs == 1 && e.holder != nil {
+		t.countGrowth(n, datalimit.Size{All: -e.holds()})
+	}
+	t.dropACL(n.acl)
+}
+
 // replaceACL gives a znode another list.
 func (t *Tree) replaceACL(n *node, list []proto.ACL) {
 	id := t.acls.take(list)
-	t.dropACL(n.acl)
+	t.dropACLOf(n)
 	n.acl = id
 	t.holdACL(n)
 }

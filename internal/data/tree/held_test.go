@@ -33,11 +33,11 @@ func TestHolders(t *testing.T) {
 		for _, h := range v.Largest(10) {
 			names, sum = append(names, h.Name), sum+h.Bytes
 		}
-		if !slices.Equal(names, want) || sum != v.Held() {
-			t.Errorf("the holders %q have %d of %d bytes, want %q", names, sum, v.Held(), want)
+		if !slices.Equal(names, want) || sum != v.Held().All {
+			t.Errorf("the holders %q have %d of %d bytes, want %q", names, sum, v.Held().All, want)
 		}
 	}
-	empty := View{t: tr}.Held()
+	empty := View{t: tr}.Held().All
 	create("/a", 0, "shared")
 	create("/b", 0, "shared")
 	create("/a/x", 0, "shared")

@@ -97,7 +97,7 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	default:
 		t.containers--
 	}
-	t.dropACL(n.acl)
+	t.dropACLOf(n)
 	t.hold(n, -Holds(n.bytes()))
 	t.release(n.block, n.bytes())
 	t.nodes.release(r)

@@ -23,6 +23,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"paddock/internal/data/datalimit"
 	"paddock/proto"
 )
 
@@ -32,9 +33,9 @@ type Tree struct {
 
 	// lock guards these fields.
 	zxid       proto.Zxid
-	digest     uint64 // sum over the znodes
-	dataBytes  int64  // paths and data, as the approximate data size
-	znodeBytes int64  // the sum of Holds
+	digest     uint64         // sum over the znodes
+	dataBytes  int64          // paths and data, as the approximate data size
+	znodes     datalimit.Size // the sum of Holds
 	holders    holders
 	mem        memory
 	limit      int64 // maximum size of the arena, in bytes
@@ -56,6 +57,9 @@ type Tree struct {
 	moves      uint32 // incremented when znodes get other Refs
 	settled    int64  // the resident bytes after the last transaction
 
+	scratchPath [512]byte // for countGrowth
+
+	growth  datalimit.Growth
 	seed    maphash.Seed
 	onQuota func(path, problem string)
 
@@ -103,7 +107,8 @@ func (t *Tree) clear(count int) {
 	t.mem.close()
 	t.nodes, t.arena = slabs{mem: &t.mem}, newArena(&t.mem, t.limit)
 	t.zxid, t.digest, t.dataBytes, t.ephCount, t.containers = 0, 0, 0, 0, 0
-	t.znodeBytes, t.holders = 0, holders{byName: map[string]*Holder{}}
+	t.znodes, t.holders = datalimit.Size{}, holders{byName: map[string]*Holder{}}
+	t.growth.Reset()
 	t.settled = 0
 	t.mayShrink.Store(false)
 	t.age++

@@ -122,8 +122,7 @@ func (t *Table) gather(path string, hash uint32, match, consume Kind) {
 		stay++
 	}
 	if stay != n.len() {
-		n.truncate(stay)
-		t.removeIfEmpty(sh, n)
+		t.truncate(sh, n, stay)
 	}
 }
 

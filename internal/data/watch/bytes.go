@@ -2,28 +2,78 @@
 
 package watch
 
-// watcherBytes is the memory of one watcher of a path: its entries in the node and in its Set.
-const watcherBytes = 40
+import (
+	"maps"
+
+	"paddock/internal/data/datalimit"
+)
+
+// This file counts the memory of watches. Maps and slices double, so the figures are those of nearly empty halves.
+// TestBytesPerWatch compares them with the heap.
+const (
+	watcherBytes = 16 // an entry in a node's watcherList
+	slotBytes    = 40 // an entry in a Set's map, which stays when its watch ends
+	listBytes    = 64 // a watcherList itself
+)
 
 // pathBytes returns the memory of a watched path: its node, its bucket, and its text as Go rounds it up.
-func pathBytes(path string) int64 { return 64 + int64(len(path)+len(path)/8) }
+func pathBytes(path string) int64 { return 56 + int64(len(path)+len(path)/8) }
 
 // Holds returns the memory of a watch on a path that no other connection watches.
-func Holds(path string) int64 { return pathBytes(path) + watcherBytes }
+func Holds(path string) int64 { return pathBytes(path) + watcherBytes + slotBytes }
 
 // Bytes returns the memory of all watches. It takes no lock.
 func (t *Table) Bytes() int64 { return t.bytes.Load() }
 
-// Bytes returns the sum of Holds for the owner's paths: now, and at the last call of MarkRestored.
-func (s *Set) Bytes() (now, restored int64) {
+// Holding returns the sum of Holds for the owner's paths, and its growth since the last call of Mark.
+func (s *Set) Holding() datalimit.Holding {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bytes, s.restored
+	return datalimit.Holding{Bytes: s.bytes, Grown: s.bytes - s.marked, Most: s.most}
 }
 
-// MarkRestored records that the owner has set again the watches of an earlier connection.
-func (s *Set) MarkRestored() {
+// Mark records that the owner's present watches are no growth: a shortage begins, or they come from an earlier
+// connection. Most does not fall, since some watches may just have fired.
+func (s *Set) Mark() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.restored = s.bytes
+	s.marked = s.bytes
+}
+
+// added counts a watch that the Set has just got, and returns what the table holds more for it. s.mu is held.
+func (s *Set) added(path string) int64 {
+	s.bytes += Holds(path)
+	s.most = max(s.most, s.bytes)
+	if s.len() <= s.slots {
+		return watcherBytes
+	}
+	s.slots++
+	return watcherBytes + slotBytes
+}
+
+// dropped is the reverse of added. Go's maps never shrink, so it replaces one that is mostly empty.
+func (s *Set) dropped(path string) int64 {
+	const smallMap = 64
+	s.bytes -= Holds(path)
+	left := s.len()
+	sparse := s.slots > smallMap && left <= s.slots/4 && !s.gone
+	if left > 0 && !sparse {
+		return watcherBytes
+	}
+	if left > 0 {
+		smaller := make(map[*node]uint32, left)
+		maps.Copy(smaller, s.many)
+		s.many = smaller
+	}
+	freed := s.slots - left
+	s.slots = left
+	return watcherBytes + slotBytes*int64(freed)
+}
+
+// listBytes returns the memory of the node's watcherList, without its entries.
+func (n *node) listBytes() int64 {
+	if n.all == nil {
+		return 0
+	}
+	return listBytes
 }

@@ -26,6 +26,7 @@ func TestBytesPerWatch(t *testing.T) {
 		{"many paths, one connection", watches, 1, 135},
 		{"one path, many connections", 1, watches, 45},
 		{"as many paths as connections", side, side, 55},
+		{"maps that have just doubled", 3700, watches / 3700, 60},
 		{"many paths, two connections", watches / 2, 2, 135},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -50,12 +51,32 @@ func TestBytesPerWatch(t *testing.T) {
 			if got > tc.budget {
 				t.Errorf("%.1f bytes a watch, more than %.0f", got, tc.budget)
 			}
+			checkCounted(t, table, heap()-before)
+			for i, p := range paths {
+				if i%10 != 0 {
+					table.DataChanged(p, func(Watcher, proto.EventType, string) {})
+				}
+			}
+			checkCounted(t, table, heap()-before)
 			for c := range conns {
 				table.RemoveAll(&conns[c])
+			}
+			if table.Bytes() != 0 {
+				t.Errorf("%d bytes are left", table.Bytes())
 			}
 			checkEmpty(t, table)
 			runtime.KeepAlive(paths)
 		})
+	}
+}
+
+// checkCounted compares what a table counts with what it takes. Less would let watches kill a server.
+func checkCounted(t *testing.T, table *Table, taken uint64) {
+	t.Helper()
+	const empty = 64 << 10 // the table itself
+	t.Logf("%d bytes are counted, and %d taken", table.Bytes(), taken)
+	if counted := uint64(table.Bytes()); counted+empty < taken || counted > taken*5/2 {
+		t.Errorf("%d bytes are counted, and %d taken", counted, taken)
 	}
 }
 

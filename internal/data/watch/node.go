@@ -67,9 +67,14 @@ func (sh *shard) insert(path string, hash uint32) *node {
 	return n
 }
 
-// removeIfEmpty removes the node if it has no watchers left.
-func (t *Table) removeIfEmpty(sh *shard, n *node) {
-	if n.len() != 0 {
+// truncate keeps the first watchers of a node, and removes the node if there are none.
+func (t *Table) truncate(sh *shard, n *node, stay int) {
+	had := n.listBytes()
+	n.truncate(stay)
+	if freed := had - n.listBytes(); freed > 0 {
+		t.bytes.Add(-freed)
+	}
+	if stay != 0 {
 		return
 	}
 	b := &sh.buckets[n.hash&uint32(len(sh.buckets)-1)]
@@ -152,16 +157,16 @@ func (n *node) place(pos int, s *Set) {
 	s.mu.Unlock()
 }
 
-// remove removes the watcher at pos, whose Set has dropped the node already.
-// The last one takes its place. The caller holds no Set's lock.
-func (n *node) remove(pos int) {
+// replace puts the last watcher into the place of the one at pos, whose Set has dropped the node already. It returns
+// the number of watchers that stay. The caller holds no Set's lock.
+func (n *node) replace(pos int) (stay int) {
 	last := n.len() - 1
 	if pos != last {
 		k := n.kind(last)
 		n.place(pos, n.set(last))
 		n.setKind(pos, k)
 	}
-	n.truncate(last)
+	return last
 }
 
 // truncate keeps the first size watchers.

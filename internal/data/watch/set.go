@@ -19,7 +19,9 @@ type Set struct {
 	few   []link           // up to fewMax, or
 	many  map[*node]uint32 // the position in each node
 
-	bytes, restored int64 // see Bytes
+	slots int // the most entries that few or many has had
+
+	bytes, marked, most int64 // see Holding
 }
 
 // link is a node and the Set's position in it.
@@ -34,10 +36,12 @@ const fewMax = 8
 func (s *Set) Len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.few) + len(s.many)
+	return s.len()
 }
 
 // The methods below, except lookup, require s.mu.
+
+func (s *Set) len() int { return len(s.few) + len(s.many) }
 
 func (s *Set) empty() bool { return len(s.few) == 0 && len(s.many) == 0 }
 

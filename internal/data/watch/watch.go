@@ -10,8 +10,8 @@
 //	         node "/b" ── Set of conn 1: Recursive
 //
 // Each connection embeds a Set, the reverse index, so that its watches can be removed when
-// it closes. A path is stored once. A 30-byte path with one watcher costs about 120 bytes,
-// and each further watcher about 40.
+// it closes. A path is stored once. A 30-byte path with one watcher costs up to 145 bytes,
+// and each further watcher up to 56.
 //
 // A Table is safe for concurrent use, but only the goroutine that applies transactions may
 // call Created, Deleted and DataChanged. Their callback queues the events and checks ACLs.
@@ -108,10 +108,11 @@ func (t *Table) Add(path string, w Watcher, k Kind) {
 		if s.empty() {
 			t.watchers.Add(1)
 		}
+		added -= n.listBytes()
 		pos = n.push(s)
 		s.put(n, pos)
-		s.bytes += Holds(path)
-		t.bytes.Add(added + watcherBytes)
+		added += n.listBytes() + s.added(path)
+		t.bytes.Add(added)
 	}
 	old := n.kind(pos)
 	n.setKind(pos, old|k)
@@ -163,8 +164,7 @@ func (t *Table) Remove(path string, w Watcher, watcherType int32) bool {
 		return true
 	}
 	t.forget(s, n)
-	n.remove(pos)
-	t.removeIfEmpty(sh, n)
+	t.truncate(sh, n, n.replace(pos))
 	return true
 }
 
@@ -182,8 +182,7 @@ func (t *Table) RemoveAll(w Watcher) bool {
 		if pos, ok := s.lookup(n); ok { // otherwise the watch fired meanwhile
 			t.count(sh, n.kind(pos), 0)
 			t.forget(s, n)
-			n.remove(pos)
-			t.removeIfEmpty(sh, n)
+			t.truncate(sh, n, n.replace(pos))
 		}
 		sh.mu.Unlock()
 	}
@@ -194,8 +193,8 @@ func (t *Table) RemoveAll(w Watcher) bool {
 func (t *Table) forget(s *Set, n *node) {
 	s.mu.Lock()
 	s.drop(n)
-	s.bytes -= Holds(n.path)
-	t.bytes.Add(-watcherBytes)
+	freed := s.dropped(n.path)
+	t.bytes.Add(-freed)
 	if s.empty() {
 		t.watchers.Add(-1)
 	}

@@ -24,7 +24,9 @@ type conn struct {
 	transport transport // replaced under mu by the TLS handshake, before any reply
 	secured   *secured  // the transport if it is TLS, or nil
 	client    *pipeline.Client
+	memory    *pipeline.Memory
 	in        input       // owned by the reader
+	counted   int64       // likewise; see countMemory
 	probing   atomic.Bool // Silence has switched keepalive on
 
 	mu       sync.Mutex // held to change the state, and the deadlines with it
@@ -42,6 +44,7 @@ const defaultCloseTimeout = 3 * time.Second
 func newConn(tcp stream, opt *Options, nClosing *atomic.Int64) *conn {
 	c := &conn{tcp: tcp, in: input{limit: opt.MaxFrame}, shut: make(chan struct{}), nClosing: nClosing}
 	c.closeTimeout = cmp.Or(opt.CloseTimeout, defaultCloseTimeout)
+	c.memory = opt.Pipeline.Memory()
 	peer := tcp.RemoteAddr()
 	c.client = opt.Pipeline.NewClient(c, peer.String(), acl.PeerIP(peer))
 	// A client that reads its replies is alive, though its pings may go unread.
@@ -101,7 +104,9 @@ func (c *conn) write(b []byte) {
 // decode calls use with the protocol's bytes in data, which came from the socket.
 func (c *conn) decode(data []byte, use func([]byte)) error {
 	if c.secured != nil {
-		return c.secured.decrypt(data, use)
+		err := c.secured.decrypt(data, use)
+		c.countMemory()
+		return err
 	}
 	use(data)
 	return nil

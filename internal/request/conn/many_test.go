@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/data/datalimit"
 	"paddock/internal/test/consistency"
 	"paddock/internal/test/testutil"
 	"paddock/proto"
@@ -71,7 +72,8 @@ func testTenThousandConnections(t *testing.T, m mode) {
 	rss, gos := srv.Usage()
 	t.Logf("%d idle connections with sessions: %d KiB resident, %d before: %.1f KiB each; %d goroutines, %d before",
 		want, rss, rss0, float64(rss-rss0)/float64(want), gos, go0)
-	if each := float64(rss-rss0) / float64(want); each > 16 && !raceDetector {
+	const counted = float64(datalimit.ConnectionBytes+datalimit.SessionBytes) / 1024
+	if each := float64(rss-rss0) / float64(want); each > 1.25*counted && !raceDetector {
 		t.Errorf("%.1f KiB for an idle connection", each)
 	}
 	// Each is still served.

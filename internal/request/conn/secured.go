@@ -20,6 +20,7 @@ type secured struct {
 	tls     *tls.Conn
 	records records
 	readErr error // ended the input; owned by the reader
+	longest int   // no record has been longer; owned by the reader
 
 	writing sync.Mutex    // keeps the last record apart from a late reply
 	unsent  *bytes.Buffer // records that the socket has not accepted; or nil
@@ -52,6 +53,7 @@ func (s *secured) decrypt(data []byte, use func([]byte)) error {
 		for n := 0; err == nil && have < len(buf); have += n { // small records are served together
 			n, err = s.tls.Read(buf[have:])
 		}
+		s.longest = max(s.longest, have)
 		use(buf[:have])
 	}
 	s.records.in = nil

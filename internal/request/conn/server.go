@@ -69,14 +69,20 @@ func (s *Server) accept(tcp stream) {
 		tcp.Close()
 		return
 	}
-	if limit := s.conns.add(c, s.limited.Load()); limit != "" {
+	limit := "memory.dataLimit"
+	if c.memory.MayConnect(c.client.PeerIP) {
+		limit = s.conns.add(c, s.limited.Load())
+	}
+	if limit != "" {
 		s.rejected.Add(1)
 		tcp.Close()
 		s.log.limited(slog.LevelWarn, "connection refused: too many", "peer", c.client.PeerIP, "limit", limit)
 		return
 	}
+	c.countMemory()
 	s.running.Go(func() {
 		s.serve(c)
+		c.uncountMemory()
 		s.conns.remove(c)
 	})
 }

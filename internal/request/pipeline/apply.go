@@ -64,7 +64,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 		l.applied(last)
 	}
 	p.notifier.flush()
-	p.memory.alarmIfShort(p.memory.Policy(), p.memory.Use())
+	p.memory.alarmIfShort()
 	p.measureCommit(now, locked, applied)
 	p.admission.uncount(a.answered...)
 	for _, r := range a.answered {

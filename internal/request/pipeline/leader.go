@@ -48,6 +48,7 @@ func newLeader(p *Pipeline, log Replicator, after proto.Zxid) *leader {
 	if r, ok := log.(Reconfigurer); ok {
 		opt.Reconfigure = r.Reconfigure
 	}
+	p.memory.Growth().Accept()
 	v := p.tree.View(0)
 	defer v.Close()
 	return &leader{p: p, log: log, lastZxid: math.MaxInt64, preparer: prepare.New(opt, after, v.Digest()), syncs: map[uint64]*request{}}

@@ -3,21 +3,22 @@
 package pipeline
 
 import (
-	"cmp"
-	"slices"
+	"strings"
 	"sync/atomic"
 
 	"paddock/internal/data/datalimit"
 	"paddock/internal/data/session"
-	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
 )
 
 // Memory is the account of what the server's data holds. It puts a datalimit.Policy into effect.
 type Memory struct {
-	srv     *shared
-	policy  atomic.Pointer[datalimit.Policy]
-	refused [datalimit.Refusals]atomic.Int64
+	srv         *shared
+	policy      atomic.Pointer[datalimit.Policy]
+	connections atomic.Int64 // bytes
+	marked      atomic.Int64 // the last shortage from whose beginning watches and sessions count their growth
+	refused     [datalimit.Refusals]atomic.Int64
+	lastRefused atomic.Pointer[string]
 }
 
 // Memory returns the account of the pipeline's memory.
@@ -26,17 +27,47 @@ func (p *Pipeline) Memory() *Memory { return &p.memory }
 // Policy returns the limit in force.
 func (m *Memory) Policy() datalimit.Policy { return *m.policy.Load() }
 
-// SetPolicy puts a limit into force.
-func (m *Memory) SetPolicy(p datalimit.Policy) { m.policy.Store(&p) }
-
-// Use returns what the data holds. It takes no lock.
-func (m *Memory) Use() datalimit.Use {
-	znodes, acls := m.srv.tree.Held()
-	return datalimit.Use{Tree: znodes + acls, Sessions: int64(m.srv.sessions.Len()) * datalimit.SessionBytes, Watches: m.srv.reads.Watches.Bytes()}
+// SetPolicy puts a limit into force. Its owner repeats the call when Options.MemoryShort is called, since only then
+// do watches and sessions learn of a new shortage.
+func (m *Memory) SetPolicy(p datalimit.Policy) {
+	m.policy.Store(&p)
+	m.Growth().Follow(p, m.Use())
+	shortage := m.Growth().Shortage()
+	if shortage == 0 || shortage == m.marked.Load() {
+		return
+	}
+	m.srv.sessions.MarkHosts()
+	for _, c := range m.srv.clients.all() {
+		c.watches.Mark()
+	}
+	m.marked.Store(shortage)
 }
 
-// Refused counts a refusal.
-func (m *Memory) Refused(why datalimit.Refusal) { m.refused[why].Add(1) }
+// Growth returns the account of the tree's growth.
+func (m *Memory) Growth() *datalimit.Growth { return m.srv.tree.Growth() }
+
+// Use returns what the data holds, without Use.Ephemeral. It takes no lock.
+func (m *Memory) Use() datalimit.Use {
+	znodes, acls := m.srv.tree.Held()
+	return datalimit.Use{
+		Tree:        znodes + acls,
+		TreeGrown:   m.Growth().Grown(),
+		Watches:     m.srv.reads.Watches.Bytes(),
+		Sessions:    int64(m.srv.sessions.Len()) * datalimit.SessionBytes,
+		Connections: m.connections.Load(),
+	}
+}
+
+// Allows reports whether why is no refusal. It counts a refusal of a path, or of a host.
+func (m *Memory) Allows(why datalimit.Refusal, what string) bool {
+	const longest = 200
+	if why == datalimit.None {
+		return true
+	}
+	m.refused[why].Add(1)
+	m.lastRefused.Store(new(strings.Clone(what[:min(len(what), longest)])))
+	return false
+}
 
 // Refusals returns the number of refusals for each reason.
 func (m *Memory) Refusals() map[string]int64 {
@@ -47,51 +78,64 @@ func (m *Memory) Refusals() map[string]int64 {
 	return counts
 }
 
-func (m *Memory) allowed(why datalimit.Refusal) bool {
-	if why != datalimit.None {
-		m.Refused(why)
+// LastRefused returns the path or the host of the last refusal, or "". Some clients do not say what has failed.
+func (m *Memory) LastRefused() string {
+	if last := m.lastRefused.Load(); last != nil {
+		return *last
 	}
-	return why == datalimit.None
+	return ""
 }
 
-// alarmIfShort calls Options.MemoryShort if the use deserves a warning.
-func (m *Memory) alarmIfShort(policy datalimit.Policy, use datalimit.Use) {
+// current returns the policy and the use. It calls Options.MemoryShort if the use deserves a warning.
+func (m *Memory) current() (datalimit.Policy, datalimit.Use) {
+	policy, use := m.Policy(), m.Use()
 	if alarm := m.srv.opt.MemoryShort; alarm != nil && policy.Short(use) {
 		alarm()
 	}
+	return policy, use
 }
+
+// alarmIfShort is current for a caller that has made the tree grow.
+func (m *Memory) alarmIfShort() { m.current() }
 
 // MayWatch reports whether w may set a watch on the path. A path that it watches already adds nothing.
 func (m *Memory) MayWatch(w watch.Watcher, path string) bool {
-	policy, use := m.Policy(), m.Use()
-	m.alarmIfShort(policy, use)
+	policy, use := m.current()
 	more := watch.Holds(path)
 	if policy.WatchesFit(use, more) || m.srv.reads.Watches.HasAny(path, w) {
 		return true
 	}
-	set := w.Watches()
-	bytes, restored := set.Bytes()
-	return m.allowed(policy.Watch(use, more, datalimit.Watcher{Watches: set.Len(), Bytes: bytes, Restored: restored}))
+	return m.Allows(policy.Watch(use, more, w.Watches().Holding()), path)
 }
 
 // MayRestore is MayWatch for a watch of a setWatches.
 func (m *Memory) MayRestore(w watch.Watcher, path string) bool {
-	policy, use := m.Policy(), m.Use()
-	m.alarmIfShort(policy, use)
+	policy, use := m.current()
 	why := policy.Restore(use, watch.Holds(path))
-	return why == datalimit.None || m.srv.reads.Watches.HasAny(path, w) || m.allowed(why)
+	return why == datalimit.None || m.srv.reads.Watches.HasAny(path, w) || m.Allows(why, path)
 }
+
+// MayConnect reports whether a host may open a connection.
+func (m *Memory) MayConnect(host string) bool {
+	policy, use := m.current()
+	return m.Allows(policy.Connect(use), host)
+}
+
+// CountConnection counts more bytes for a connection, or fewer.
+func (m *Memory) CountConnection(bytes int64) { m.connections.Add(bytes) }
 
 const (
 	whyNoSession    = "memory.dataLimit leaves no room for another session"
-	whyManySessions = "memory.dataLimit leaves no room for another session of this host, which has many"
+	whyManySessions = "memory.dataLimit leaves no room for another session of this host, whose sessions have grown"
 	whyNoWatches    = "memory.dataLimit leaves no room for its watches"
 )
 
 // screenSession returns why a host gets no new session, or "".
 func (m *Memory) screenSession(host string) (why string) {
-	switch refusal := m.Policy().NewSession(m.Use(), m.srv.sessions.OfHost(host)); {
-	case m.allowed(refusal):
+	policy, use := m.current()
+	refusal := policy.NewSession(use, holdingOf(m.srv.sessions.Host(host), use))
+	switch {
+	case m.Allows(refusal, host):
 		return ""
 	case refusal == datalimit.ManySessions:
 		return whyManySessions
@@ -99,11 +143,14 @@ func (m *Memory) screenSession(host string) (why string) {
 	return whyNoSession
 }
 
-// Hosts returns the n hosts with most sessions.
-func (m *Memory) Hosts(n int) []session.Host { return m.srv.sessions.Hosts(n) }
+// holdingOf returns the memory of a host's sessions. Each counts with an equal part of the connections.
+func holdingOf(h session.Host, use datalimit.Use) datalimit.Holding {
+	each := datalimit.SessionBytes + use.Connections/max(1, use.Sessions/datalimit.SessionBytes)
+	return datalimit.Holding{Bytes: int64(h.Sessions) * each, Grown: int64(h.Grown) * each, Most: int64(h.Most) * each}
+}
 
-// Shed disconnects the clients with most watches, if the tree has grown into their memory. A client
-// notices that, and sets its watches again wherever there is room.
+// Shed disconnects the clients whose watches have grown most, and then those with most watches, if the tree has grown
+// into their memory. A client notices that, and sets its watches again wherever there is room.
 func (m *Memory) Shed() {
 	excess := m.Policy().Excess(m.Use())
 	if excess == 0 {
@@ -114,34 +161,7 @@ func (m *Memory) Shed() {
 			return
 		}
 		excess -= w.Bytes
-		m.Refused(datalimit.ManyWatches)
+		m.Allows(datalimit.ManyWatches, w.Client.PeerIP)
 		w.Client.link.Hangup(whyNoWatches)
 	}
-}
-
-// A Watcher is a client and the memory of its watches.
-type Watcher struct {
-	Client *Client
-	Bytes  int64
-}
-
-// Watchers returns the clients that have watches, the largest first.
-func (m *Memory) Watchers() (list []Watcher) {
-	for _, c := range m.srv.clients.all() {
-		if bytes, _ := c.watches.Bytes(); bytes > 0 {
-			list = append(list, Watcher{c, bytes})
-		}
-	}
-	slices.SortStableFunc(list, func(a, b Watcher) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	return list
-}
-
-// Largest returns the n largest top znodes, or none while the tree is being replaced.
-func (m *Memory) Largest(n int) []tree.Holder {
-	if m.srv.loading.Load() {
-		return nil
-	}
-	v := m.srv.tree.View(0)
-	defer v.Close()
-	return v.Largest(n)
 }

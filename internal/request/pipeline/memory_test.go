@@ -16,7 +16,7 @@ import (
 const smallLimit = 1 << 20
 
 func (r *rig) limitData(limit, memory int64) {
-	r.p.memory.SetPolicy(datalimit.Policy{}.Next(limit, memory, r.p.memory.Use()))
+	r.p.memory.SetPolicy(datalimit.New(datalimit.Settings{Limit: limit, Memory: memory}))
 }
 
 // does returns the code of a request, or that of the step at which a multi has failed.
@@ -58,8 +58,8 @@ func watchMissing(path string) step {
 	return step{proto.OpExists, &proto.PathWatch{Path: path, Watch: true}}
 }
 
-// TestLeaksStopAtTheLargest: each kind of leak is refused while another application has room, though that may have more bytes of data.
-func TestLeaksStopAtTheLargest(t *testing.T) {
+// TestOnlyTheLeakIsRefused: each kind of leak is refused while a larger application has room.
+func TestOnlyTheLeakIsRefused(t *testing.T) {
 	job := func(n int) string { return fmt.Sprintf("/jobs/%d", n) }
 	for name, next := range map[string]func(int) step{
 		"znodes":       func(n int) step { return piece(job(n), 0) },
@@ -80,7 +80,12 @@ func TestLeaksStopAtTheLargest(t *testing.T) {
 			}
 			return step{proto.OpSetACL, &proto.SetACL{Path: job(n % 500), ACL: ownACL(n, 2000), Version: -1}}
 		},
-		"top znodes": func(n int) step { return piece(fmt.Sprintf("/job%d", n), 2000) },
+		"ephemeral znodes": func(n int) step { return mk(job(n), proto.FlagEphemeral) },
+		"ACLs of ephemeral znodes": func(n int) step {
+			return step{proto.OpCreate, &proto.Create{Path: job(n), ACL: ownACL(n, 2000), Flags: proto.FlagEphemeral}}
+		},
+		"sequential znodes in multis": func(int) step { return all(mk("/jobs/j-", proto.FlagSequential)) },
+		"top znodes":                  func(n int) step { return piece(fmt.Sprintf("/job%d", n), 2000) },
 		"small trees": func(n int) step {
 			return all(piece(fmt.Sprintf("/job%d", n), 0), piece(fmt.Sprintf("/job%d/a", n), 200))
 		},
@@ -89,18 +94,21 @@ func TestLeaksStopAtTheLargest(t *testing.T) {
 			r := newRig(t, nil)
 			r.limitData(smallLimit, 0)
 			w := r.connect()
-			w.does(all(mk("/jobs", 0), mk("/other", 0), piece("/other/data", 300_000)))
+			w.does(all(mk("/jobs", 0), mk("/other", 0), piece("/other/data", 550_000)))
 			w.leak(next)
 			if percent := r.p.memory.Use().Total() * 100 / smallLimit; percent < 85 || percent >= 95 {
 				t.Errorf("the leak ends at %d %%", percent)
 			}
-			if name != "small trees" { // there /other is the largest
-				if code := w.does(mk("/other/lock-", proto.FlagEphemeralSequential)); code != proto.OK {
+			for _, s := range []step{mk("/other/lock-", proto.FlagEphemeralSequential), piece("/other/more", 10_000)} {
+				if code := w.does(s); code != proto.OK {
 					t.Errorf("the other application: %v", code)
 				}
 			}
-			if r.p.memory.Refusals()["largest_znode"] != 1 {
+			if r.p.memory.Refusals()["growing_znode"] != 1 {
 				t.Errorf("the refusals are %v", r.p.memory.Refusals())
+			}
+			if first := r.p.memory.TopZnodes(3)[0]; first.Path == "/other" || first.Grown == 0 {
+				t.Errorf("the report blames %+v", first)
 			}
 			r.nothingInFlight()
 		})
@@ -120,6 +128,10 @@ func TestAtTheDataLimit(t *testing.T) {
 	}{
 		{"a znode of the largest", piece("/a/new", 0), no},
 		{"a znode of another", piece("/b/new", 0), no},
+		{"a lock", mk("/a/lock-", proto.FlagEphemeralSequential), proto.OK},
+		{"a lock in a multi", all(mk("/a/lock-", proto.FlagEphemeralSequential)), proto.OK},
+		{"a lock's container", all(mk("/a/locks", proto.FlagContainer)), proto.OK},
+		{"a znode beside a lock", all(mk("/a/lock", proto.FlagEphemeral), piece("/a/new", 0)), no},
 		{"more data", set("/b/x", strings.Repeat("x", 2000), -1), no},
 		{"as much data", set("/a/x", strings.Repeat("x", 100_000), -1), proto.OK},
 		{"a new ACL", setACL("/a/x", ownACL(2, 10)), no},
@@ -155,7 +167,6 @@ func TestDataLimitCountsWhatIsInFlight(t *testing.T) {
 	r := newRig(t, nil)
 	r.limitData(smallLimit, 0)
 	w := r.connect()
-	w.does(piece("/first", 1000)) // the largest is known from what is committed
 	for n := range 200 {
 		w.send(proto.OpCreate, &proto.Create{Path: fmt.Sprintf("/n%d", n), Data: make([]byte, 5000), ACL: ownACL(n, 2000)})
 	}
@@ -165,6 +176,60 @@ func TestDataLimitCountsWhatIsInFlight(t *testing.T) {
 	r.commitAll()
 	if held := r.p.memory.Use().Tree; held != foreseen || held > smallLimit*92/100 {
 		t.Errorf("the tree holds %d bytes of %d, foreseen were %d", held, smallLimit, foreseen)
+	}
+}
+
+// TestReplacingAboveTheDataLimit: a subtree gets back exactly what it has freed, whether or not that is committed.
+func TestReplacingAboveTheDataLimit(t *testing.T) {
+	for _, commitBetween := range []bool{false, true} {
+		r := newRig(t, nil)
+		w := r.connect()
+		w.does(all(mk("/apps", 0), mk("/apps/a", 0), piece("/apps/a/data", 200_000), piece("/apps/a/old", 1000), mk("/b", 0)))
+		r.limitData(70_000, 0)
+		w.send(proto.OpDelete, &proto.PathVersion{Path: "/apps/a/old", Version: -1})
+		if commitBetween {
+			w.end()
+			r.commitAll()
+		}
+		failing := all(piece("/apps/a/not", 1000), rm("/none", -1))
+		w.send(failing.op, failing.rec)
+		paths := []string{"/b/new", "/apps/a/new", "/apps/a/two"}
+		for _, path := range paths {
+			w.send(proto.OpCreate, piece(path, 1000).rec)
+		}
+		w.end()
+		r.commitAll()
+		v := r.p.tree.View(0)
+		created := slices.DeleteFunc(paths, func(path string) bool { return v.Find(path) == 0 })
+		v.Close()
+		if !slices.Equal(created, []string{"/apps/a/new"}) {
+			t.Errorf("with a commit between them (%v), the creates make %q", commitBetween, created)
+		}
+		r.nothingInFlight()
+	}
+}
+
+// TestSteadyWatchesBesideALeak: a client sets again what has fired, though it has more watches than the leak.
+func TestSteadyWatchesBesideALeak(t *testing.T) {
+	r := newRig(t, nil)
+	r.limitData(smallLimit, 0)
+	steady, leaker := r.connect(), r.connect()
+	service := func(n int) string { return fmt.Sprintf("/%0500d", n) }
+	for n := range 1260 {
+		steady.does(watchMissing(service(n)))
+	}
+	r.limitData(smallLimit, 0) // as the monitor does when the shortage begins
+	for n := range 100 {
+		r.p.Watches().Remove(service(n), steady.c, proto.WatcherAny)
+	}
+	leaker.leak(func(n int) step { return watchMissing(fmt.Sprint("/jobs/", n)) })
+	for n := range 100 {
+		if code := steady.does(watchMissing(service(n))); code != proto.ErrNoNode {
+			t.Fatalf("watch %d of the steady client: %v", n, code)
+		}
+	}
+	if first := r.p.memory.Watchers()[0]; first.Client != leaker.c || first.Grown != first.Bytes {
+		t.Errorf("the report blames %+v", first)
 	}
 }
 
@@ -240,7 +305,7 @@ func TestSetWatchesAtTheDataLimit(t *testing.T) {
 		watches int
 		served  bool
 	}{
-		{"above 90 %", smallLimit, 8700, true},
+		{"above 90 %", smallLimit, 8300, true},
 		{"above a limit that is set", smallLimit, 12_000, false},
 		{"above the automatic limit", datalimit.Automatic, 12_000, true},
 		{"above the ceiling", datalimit.Automatic, 20_000, false},
@@ -278,7 +343,12 @@ func TestWatchesYieldToTheTree(t *testing.T) {
 	if leaker.hung {
 		t.Fatal("watches within the limit are disconnected")
 	}
+	if code := other.does(piece("/large", 500_000)); code != proto.ErrQuotaExceeded {
+		t.Errorf("a write that would push the watches out: %v", code)
+	}
+	r.limitData(0, 0) // as for a write that another leader has allowed
 	other.does(piece("/large", 500_000))
+	r.limitData(smallLimit, 4*smallLimit)
 	r.p.memory.Shed()
 	if !leaker.hung || other.hung {
 		t.Errorf("disconnected: the leaker %v, the other client %v", leaker.hung, other.hung)
@@ -287,9 +357,9 @@ func TestWatchesYieldToTheTree(t *testing.T) {
 
 func TestSessionsHaveAShare(t *testing.T) {
 	r := newRig(t, nil)
-	r.limitData(smallLimit, 0)
+	r.limitData(smallLimit, 4*smallLimit)
 	w := r.connect()
-	for id := range r.p.memory.Policy().MostSessions() - 1 {
+	for id := range int64(5120) {
 		r.p.sessions.Add(id+1, 1000, 0)
 	}
 	if ok, why := r.p.canServe(r.p.NewClient(w, "", "")); ok || why != whyNoSession {
@@ -308,7 +378,7 @@ func TestSessionsHaveAShare(t *testing.T) {
 func TestSessionLeaksStopAtTheirHosts(t *testing.T) {
 	for _, hosts := range []int{1, 200} {
 		r := newRig(t, nil)
-		r.limitData(smallLimit, 0)
+		r.limitData(smallLimit, 4*smallLimit) // for 5,120 sessions
 		open := func(host string) (ok bool, why string) {
 			c := r.p.NewClient(&peer{rig: r}, host+":1", host)
 			c.link.(*peer).c = c
@@ -328,7 +398,7 @@ func TestSessionLeaksStopAtTheirHosts(t *testing.T) {
 			}
 		}
 		most := r.p.memory.Hosts(1)[0]
-		if most.Sessions < 4096/hosts || r.p.memory.Refusals()["many_sessions"] == 0 {
+		if most.Sessions < 2560/hosts || r.p.memory.Refusals()["many_sessions"] == 0 {
 			t.Errorf("%d hosts: %+v, with the refusals %v", hosts, most, r.p.memory.Refusals())
 		}
 		r.p.sessions.Reset(nil, 0)
@@ -338,7 +408,7 @@ func TestSessionLeaksStopAtTheirHosts(t *testing.T) {
 	}
 }
 
-// TestSpreadLeaksStopShortOfTheLimit: a leak that the rule for the largest top znode does not hold still leaves room.
+// TestSpreadLeaksStopShortOfTheLimit: a leak over many top znodes still leaves room.
 func TestSpreadLeaksStopShortOfTheLimit(t *testing.T) {
 	const tops = 20
 	for name, create := range map[string]func(path string, bytes int) step{

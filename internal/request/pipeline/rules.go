@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"paddock/internal/config/limit"
-	"paddock/internal/data/datalimit"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/limiter"
 	"paddock/internal/request/prepare"
@@ -72,7 +71,7 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 	m := c.admission.rules.Match()
 	refused := m != nil && m.Refusal.Refuses()
 	unused := c.hello.SessionID == 0 && !c.admission.admitted.Load() && c.session.Owner() == c
-	crowded := p.memory.Policy().SessionsReached(p.memory.Use(), datalimit.UnusedSessionsAt)
+	crowded := p.memory.Policy().Crowded(p.memory.Use())
 	if !refused || !unused || !crowded || p.loading.Load() {
 		return
 	}

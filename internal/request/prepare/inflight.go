@@ -5,6 +5,7 @@ package prepare
 import (
 	"sync"
 
+	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
@@ -26,6 +27,8 @@ type inflight struct {
 
 	below   map[string][]string // the paths in queue[:indexed] by their parent, or nil: see touchedBelow
 	indexed int
+
+	bySubtree map[string]datalimit.Size // the parts of grown, or nil: see countBySubtree
 }
 
 type touch struct {
@@ -34,6 +37,7 @@ type touch struct {
 	owner int64  // session of an ephemeral znode that is made or changed
 	ended int64  // session that ends; then the state is nobody's
 	grown size   // its part of inflight.grown
+	path  string // of the state, if bySubtree counts the touch
 }
 
 // owned are the ephemeral znodes of one session that proposals in flight make
@@ -59,6 +63,7 @@ func (f *inflight) forget(applied proto.Zxid) {
 	f.below = nil
 	for ; f.from < len(f.queue) && f.queue[f.from].zxid <= applied; f.from++ {
 		t := &f.queue[f.from]
+		f.uncount(t)
 		if s := t.state; s.zxid == t.zxid { // its last touch
 			f.states.remove(s)
 			*s = state{}
@@ -68,7 +73,7 @@ func (f *inflight) forget(applied proto.Zxid) {
 				surplus.Put(s)
 			}
 		}
-		t.state = nil
+		t.state, t.path = nil, ""
 		f.grown = f.grown.minus(t.grown)
 		if t.ended != 0 {
 			delete(f.ended, t.ended)
@@ -82,7 +87,7 @@ func (f *inflight) forget(applied proto.Zxid) {
 		}
 	}
 	if f.from == len(f.queue) {
-		f.queue, f.from = f.queue[:0], 0
+		f.queue, f.from, f.bySubtree = f.queue[:0], 0, nil
 	} else if f.from > 4096 && f.from > len(f.queue)/2 {
 		f.queue = f.queue[:copy(f.queue, f.queue[f.from:])]
 		f.from = 0
@@ -136,12 +141,15 @@ func (f *inflight) set(path string, old, s *state) {
 		o.paths = append(o.paths, path)
 	}
 	f.queue = append(f.queue, t)
+	f.count(&f.queue[len(f.queue)-1], grown.held)
 }
 
 // addACL records that the last call of set also adds an ACL of that many bytes.
 func (f *inflight) addACL(bytes int64) {
-	f.queue[len(f.queue)-1].grown.held += bytes
-	f.grown.held += bytes
+	t := &f.queue[len(f.queue)-1]
+	t.grown.held.All += bytes
+	f.grown.held.All += bytes
+	f.count(t, datalimit.Size{All: bytes})
 }
 
 // end records that the transaction zxid ends a session, and frees that much of the tree
@@ -149,7 +157,9 @@ func (f *inflight) addACL(bytes int64) {
 func (f *inflight) end(session int64, zxid proto.Zxid, freed size) {
 	f.ended[session] = true
 	f.grown = f.grown.minus(freed)
-	f.queue = append(f.queue, touch{zxid: zxid, state: new(state), ended: session, grown: size{}.minus(freed)})
+	t := touch{zxid: zxid, state: new(state), ended: session, grown: size{}.minus(freed)}
+	f.count(&t, t.grown.held)
+	f.queue = append(f.queue, t)
 }
 
 // begin starts a multi: what is set from here on can be rolled back.
@@ -162,6 +172,7 @@ func (f *inflight) commit() { f.multi = false }
 func (f *inflight) rollback() {
 	for i := range f.undo {
 		t := &f.queue[len(f.queue)-1-i]
+		f.uncount(t)
 		f.grown = f.grown.minus(t.grown)
 		t.grown = size{}
 	}

@@ -53,17 +53,17 @@ func (p *Preparer) mayOwnMore() bool {
 }
 
 // hasRoom reports whether the tree can hold that many bytes of data at path, whose state
-// is s, and a new ACL of aclBytes. Transactions in flight count as applied.
+// is s, for that ephemeralOwner, and a new ACL of aclBytes. Transactions in flight count as applied.
 //
 // The check comes before the log, because every server must apply what is committed, at
 // each of its starts. The answer without room is QUOTAEXCEEDED, which clients do not retry.
-func (p *Preparer) hasRoom(path string, s *state, data int, aclBytes int64) bool {
+func (p *Preparer) hasRoom(path string, s *state, data int, owner, aclBytes int64) bool {
 	if s.exists && data <= int(s.dataLen) {
 		return true
 	}
 	room := p.view.Room()
 	used := room.Used + p.inflight.grown.room
-	next := footprint(path, &state{exists: true, dataLen: int32(data)})
+	next := footprintOf(path, data, owner)
 	more := next.minus(footprint(path, s))
 	if more.room > 0 && used+more.room > room.Limit || room.Short && next.room == 0 {
 		if !p.full {
@@ -77,7 +77,8 @@ func (p *Preparer) hasRoom(path string, s *state, data int, aclBytes int64) bool
 		p.full = false
 		p.opt.Logger.Info("there is room for znodes and data again", "bytes", used, "limit", room.Limit)
 	}
-	return p.memoryAllows(path, more.held+aclBytes)
+	more.held.All += aclBytes
+	return p.memoryAllows(path, more.held)
 }
 
 // maxBody returns the size of the largest body of a transaction. Neither a learner nor

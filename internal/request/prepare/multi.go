@@ -25,7 +25,8 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 		}
 	}
 	body := &proto.MultiTxn{Ops: make([]proto.SubTxn, len(steps))}
-	digest, held, failed := p.digest, p.inflight.grown.held, proto.OK
+	digest, failed := p.digest, proto.OK
+	queued, held := len(p.inflight.queue), p.inflight.grown.held.All
 	p.inflight.begin()
 	for i := range steps {
 		t, code := &body.Ops[i], proto.ErrRuntimeInconsistency
@@ -36,9 +37,8 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 				w.Flush()
 			}
 			t.Type = steps[i].Op
-			before := p.inflight.grown.held
 			t.Body, code = steps[i].Prepare(p, &steps[i])
-			steps[i].adds = p.inflight.grown.held - before
+			steps[i].queued = len(p.inflight.queue)
 			failed = code
 		}
 		if code != proto.OK {
@@ -46,7 +46,7 @@ func Multi(p *Preparer, multi *Step) (jute.Record, proto.Code) {
 		}
 	}
 	if failed == proto.OK {
-		if i := p.refusedStep(steps, p.inflight.grown.held-held); i >= 0 {
+		if i := p.refusedStep(steps, queued, p.inflight.grown.held.All-held); i >= 0 {
 			failed = proto.ErrQuotaExceeded
 			failFrom(body.Ops[i:], failed)
 		}

@@ -51,8 +51,6 @@ type Preparer struct {
 	inflight inflight
 	full     bool  // the last message about the tree's room said that it is full
 	warnedAt int64 // time of the last message about too many ephemeral znodes
-	largest  largest
-	before   map[string]int64 // see grown
 
 	view     tree.View
 	now      int64 // ms since 1970
@@ -107,7 +105,7 @@ func (p *Preparer) Prepare(r *Request) {
 // view did not show, and how many bytes these add to the tree's room and to what it holds.
 func (p *Preparer) InFlight() (records int, room, held int64) {
 	f := &p.inflight
-	return f.states.n + len(f.owned) + len(f.ended) + len(f.queue), f.grown.room, f.grown.held
+	return f.states.n + len(f.owned) + len(f.ended) + len(f.queue) + len(f.bySubtree), f.grown.room, f.grown.held.All
 }
 
 // get returns the state of path after the transactions in flight.

@@ -41,7 +41,7 @@ func CloseSession(p *Preparer, _ *Step) (jute.Record, proto.Code) {
 		take(path)
 		_, sum, _ := v.Digests(refs[i])
 		p.digest -= uint64(sum)
-		freed = freed.plus(footprint(path, &state{exists: true, dataLen: int32(v.DataLen(refs[i]))}))
+		freed = freed.plus(footprintOf(path, v.DataLen(refs[i]), id))
 	}
 	if len(stored) > 0 && !again {
 		f.end(id, p.zxid, freed)

@@ -3,6 +3,7 @@
 package prepare
 
 import (
+	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
 	"paddock/proto"
 )
@@ -28,12 +29,12 @@ type state struct {
 
 // size is what znodes take, in bytes.
 type size struct {
-	room int64 // of tree.Room
-	held int64 // of tree.View.Held
+	room int64          // of tree.Room
+	held datalimit.Size // of tree.View.Held
 }
 
-func (a size) plus(b size) size  { return size{a.room + b.room, a.held + b.held} }
-func (a size) minus(b size) size { return size{a.room - b.room, a.held - b.held} }
+func (a size) plus(b size) size  { return size{a.room + b.room, a.held.Plus(b.held)} }
+func (a size) minus(b size) size { return size{a.room - b.room, a.held.Minus(b.held)} }
 
 // growth returns what a znode takes more in the state next than in the state old.
 func growth(path string, old, next *state) size {
@@ -48,9 +49,14 @@ func footprint(path string, s *state) size {
 	if !s.exists {
 		return size{}
 	}
+	return footprintOf(path, int(s.dataLen), s.st.EphemeralOwner)
+}
+
+// footprintOf returns what a znode takes with that many bytes of data and that ephemeralOwner.
+func footprintOf(path string, data int, owner int64) size {
 	_, name := tree.Split(path)
-	bytes := len(name) + int(s.dataLen)
-	return size{tree.Takes(bytes), tree.Holds(bytes)}
+	bytes := len(name) + data
+	return size{tree.Takes(bytes), tree.SizeOf(tree.Holds(bytes), owner)}
 }
 
 // stateTable is a hash table of states. Unlike a map it reuses the hash that the tree

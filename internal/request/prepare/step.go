@@ -26,7 +26,7 @@ type Step struct {
 	version int32
 	ttl     int64       // of a create; -1 if the request has none
 	perm    int32       // the permission that it needs
-	adds    int64       // bytes by which it makes the tree hold more, within a multi
+	queued  int         // the length of inflight.queue after it, within a multi
 	limit   uint32      // of a removeRecursive
 	record  jute.Record // of a reconfig, a createSession or a checkStat
 

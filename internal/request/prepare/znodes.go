@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
 	"paddock/jute"
 	"paddock/proto"
@@ -35,7 +36,7 @@ func Create(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	if !validPath(path) || path == rootLimits {
 		return nil, proto.ErrBadArguments
 	}
-	node, aclBytes := p.get(path), p.aclAdds(list)
+	node, owner, aclBytes := p.get(path), p.ownerOf(s), p.aclAdds(list)
 	switch code := p.quota(path, 1, int64(len(s.data))); {
 	case node.exists:
 		return nil, proto.ErrNodeExists
@@ -43,12 +44,12 @@ func Create(p *Preparer, s *Step) (jute.Record, proto.Code) {
 		return nil, proto.ErrNoChildrenForEphemeral
 	case code != proto.OK:
 		return nil, code
-	case !p.hasRoom(path, &node, len(s.data), aclBytes), s.Ephemeral() && !p.mayOwnMore():
+	case !p.hasRoom(path, &node, len(s.data), owner, aclBytes), s.Ephemeral() && !p.mayOwnMore():
 		return nil, proto.ErrQuotaExceeded
 	}
 
 	cversion := parent.st.Cversion + 1
-	body, owner := p.createBody(s, path, list, cversion)
+	body := s.createBody(path, list, cversion)
 	if !p.fits(s.acl, list, body) {
 		return nil, proto.ErrMarshalling
 	}
@@ -91,18 +92,29 @@ func (p *Preparer) checkCreate(s *Step) proto.Code {
 	return proto.OK
 }
 
-// createBody returns the body of a create's transaction and the znode's ephemeralOwner.
-func (p *Preparer) createBody(s *Step, path string, list []proto.ACL, cversion int32) (body jute.Record, owner int64) {
+// ownerOf returns the ephemeralOwner of the znode that a step creates.
+func (p *Preparer) ownerOf(s *Step) int64 {
 	switch {
 	case s.Op == proto.OpCreateContainer:
-		return &proto.CreateContainerTxn{Path: path, Data: s.data, ACL: list, ParentCversion: cversion}, proto.ContainerOwner
+		return proto.ContainerOwner
 	case s.Op == proto.OpCreateTTL:
-		return &proto.CreateTTLTxn{Path: path, Data: s.data, ACL: list, ParentCversion: cversion, TTL: s.ttl}, proto.TTLOwner(s.ttl)
+		return proto.TTLOwner(s.ttl)
 	case s.Ephemeral():
-		owner = p.req.Session
+		return p.req.Session
+	}
+	return 0
+}
+
+// createBody returns the body of a create's transaction.
+func (s *Step) createBody(path string, list []proto.ACL, cversion int32) jute.Record {
+	switch s.Op {
+	case proto.OpCreateContainer:
+		return &proto.CreateContainerTxn{Path: path, Data: s.data, ACL: list, ParentCversion: cversion}
+	case proto.OpCreateTTL:
+		return &proto.CreateTTLTxn{Path: path, Data: s.data, ACL: list, ParentCversion: cversion, TTL: s.ttl}
 	}
 	s.createTxn = proto.CreateTxn{Path: path, Data: s.data, ACL: list, Ephemeral: s.Ephemeral(), ParentCversion: cversion}
-	return &s.createTxn, owner
+	return &s.createTxn
 }
 
 // Delete prepares a delete.
@@ -201,7 +213,7 @@ func SetData(p *Preparer, s *Step) (jute.Record, proto.Code) {
 		return nil, code
 	case s.version != -1 && s.version != node.st.Version:
 		return nil, proto.ErrBadVersion
-	case !p.hasRoom(s.Path, &node, len(s.data), 0):
+	case !p.hasRoom(s.Path, &node, len(s.data), node.st.EphemeralOwner, 0):
 		return nil, proto.ErrQuotaExceeded
 	}
 	next := node
@@ -237,7 +249,7 @@ func SetACL(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	if aclBytes > 0 && node.zxid == 0 { // otherwise a transaction in flight may have replaced the tree's list
 		aclBytes = max(0, aclBytes-p.view.ACLFrees(p.view.Find(s.Path)))
 	}
-	if !p.memoryAllows(s.Path, aclBytes) {
+	if !p.memoryAllows(s.Path, datalimit.Size{All: aclBytes}) {
 		return nil, proto.ErrQuotaExceeded
 	}
 	next := node

@@ -111,7 +111,7 @@ func SetWatches(r *Read, q *proto.SetWatches, missed func(proto.EventType, strin
 		set(q.Persistent, watch.Persistent, 0)
 		set(q.Recursive, watch.Recursive, 0)
 	}
-	r.Watcher.Watches().MarkRestored()
+	r.Watcher.Watches().Mark()
 	return code
 }
 

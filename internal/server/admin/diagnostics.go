@@ -41,8 +41,9 @@ func (a *Admin) diagnostics() answer {
 		d.Lineage = &card
 	}
 	for _, h := range a.sessionHosts(1, a.allows("diag", true)) {
-		d.MostSessions = diag.HostFacts(h)
+		d.MostSessions = diag.HostFacts{Addr: h.Addr, Sessions: h.Sessions}
 	}
+	d.MostGrown = a.mostGrown(a.allows("diag", true))
 	d.Limits = a.ruleFacts()
 	d.Changeable = a.src.InForce().ChangeableValues()
 	d.Time = time.Now()

@@ -70,15 +70,16 @@ func (a *Admin) memoryMetrics() []Metric {
 	account := a.src.Pipeline.Memory()
 	use := account.Use()
 	znodes, acls := a.src.Pipeline.Tree().Held()
-	kinds := map[string]int64{"znodes": znodes, "acls": acls, "sessions": use.Sessions, "watches": use.Watches}
+	kinds := map[string]int64{"znodes": znodes, "acls": acls, "sessions": use.Sessions, "watches": use.Watches,
+		"connections": use.Connections}
 	return []Metric{
-		gauges("paddock_data_bytes", "kind", kinds, "memory of znodes, ACLs, sessions and watches").
+		gauges("paddock_data_bytes", "kind", kinds, "memory of znodes, ACLs, watches, sessions and connections").
 			alertIf("their sum is above `paddock_data_warning_bytes`"),
 		gauge("paddock_data_limit_bytes", account.Policy().Limit, "the [data limit](../operate/sizing.md#the-data-limit) in force; 0 is off"),
 		gauge("paddock_data_warning_bytes", account.Policy().WarnFrom,
 			"0.8 of that limit, or [less under `-Xmx` or a pod's request](../operate/sizing.md#the-servers-memory)"),
 		gauge("paddock_memory_bytes", a.src.Memory(), "memory of the container, or else of the machine; 0 is unknown"),
-		gauges("paddock_refused_total", "why", account.Refusals(), "writes, watches and sessions that the data limit has refused").
+		gauges("paddock_refused_total", "why", account.Refusals(), "writes, watches, sessions and connections that the data limit has refused").
 			as(Counter).alertIf("it grows"),
 	}
 }

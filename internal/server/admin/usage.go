@@ -4,12 +4,11 @@ package admin
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"paddock/internal/data/datalimit"
-	"paddock/internal/data/session"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
 	"paddock/proto"
@@ -52,33 +51,48 @@ func (a *Admin) usage(named bool) usage.Report {
 func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 	account := a.src.Pipeline.Memory()
 	limit := account.Policy().Limit
-	add := func(kind, name, session string, bytes int64) {
-		percent := 100 * usage.Value(bytes) / usage.Value(limit) // unknown without a limit
-		list = append(list, usage.Holder{Kind: kind, Name: name, Session: session, Bytes: bytes, Percent: percent})
+	add := func(h usage.Holder, held pipeline.Held) {
+		h.Bytes, h.Grown = held.Bytes, held.Grown
+		h.Percent = 100 * usage.Value(h.Bytes) / usage.Value(limit) // unknown without a limit
+		list = append(list, h)
 	}
-	add(usage.AllData, "", "", account.Use().Total())
-	for _, h := range account.Largest(usage.Listed) {
-		name := "/" + h.Name
+	add(usage.Holder{Kind: usage.AllData}, pipeline.Held{Bytes: account.Use().Total()})
+	for _, z := range account.TopZnodes(usage.Listed) {
+		h := usage.Holder{Kind: usage.Znodes, Name: z.Path, GrownAt: z.GrownAt}
 		if !named {
-			name = a.publicPart(name)
+			h.Name = a.publicPart(h.Name)
 		}
-		add(usage.Znodes, name, "", h.Bytes)
+		if !named && h.GrownAt != "" {
+			h.GrownAt = a.publicPart(h.GrownAt)
+		}
+		add(h, z.Held)
 	}
 	here := map[*pipeline.Client]bool{}
 	a.src.Connections(func(c *pipeline.Client) { here[c] = true })
 	watchers := account.Watchers()
 	for _, w := range watchers[:min(len(watchers), usage.Listed)] {
+		h := usage.Holder{Kind: usage.Watches, Name: usage.Hidden}
 		if named || here[w.Client] {
-			add(usage.Watches, w.Client.Peer, proto.SessionID(w.Client.Session().ID()).String(), w.Bytes)
-		} else {
-			add(usage.Watches, usage.Hidden, "", w.Bytes)
+			h.Name, h.Session = w.Client.Peer, proto.SessionID(w.Client.Session().ID()).String()
 		}
+		add(h, w.Held)
 	}
 	for _, h := range a.sessionHosts(usage.Listed, named) {
-		add(usage.Sessions, h.Addr, "", int64(h.Sessions)*datalimit.SessionBytes)
-		list[len(list)-1].Sessions = h.Sessions
+		add(usage.Holder{Kind: usage.Sessions, Name: h.Addr, Sessions: h.Sessions}, h.Held)
 	}
 	return list
+}
+
+// mostGrown returns the holder that has grown most during the present shortage of memory, or nil.
+func (a *Admin) mostGrown(named bool) *usage.Holder {
+	if a.src.Pipeline.Memory().Growth().Shortage() == 0 {
+		return nil
+	}
+	first := slices.MinFunc(a.memoryHolders(named), usage.Holder.Rank)
+	if first.Grown == 0 {
+		return nil
+	}
+	return &first
 }
 
 // manySessions is the number of sessions from which the reports list a host.
@@ -86,7 +100,7 @@ const manySessions = 10
 
 // sessionHosts returns at most n hosts with many sessions. Unless named is set, it hides their addresses if they
 // may be clients of the secure port.
-func (a *Admin) sessionHosts(n int, named bool) (list []session.Host) {
+func (a *Admin) sessionHosts(n int, named bool) (list []pipeline.Host) {
 	for _, h := range a.src.Pipeline.Memory().Hosts(n) {
 		if !named && a.src.Config.Secure.Addr != "" {
 			h.Addr = usage.Hidden

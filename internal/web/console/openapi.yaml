@@ -1566,15 +1566,18 @@ components:
         rules: { type: array, description: "The keys limit.NAME of each member, the most held first.", items: { $ref: "#/components/schemas/LoadRule" } }
         memory:
           type: array
-          description: The member whose data is nearest to its limit, and the top znodes and the clients that hold most memory.
+          description: The member whose data is nearest to its limit, and then the top znodes, clients and hosts, by their growth and then by their size.
           items:
             type: object
             required: [kind, name, bytes, percent_of_limit]
             properties:
-              kind: { type: string, enum: [all, znodes, watches] }
+              kind: { type: string, enum: [all, znodes, watches, sessions] }
               name: { type: string }
               session: { type: string, description: Of a client. }
+              sessions: { type: integer, description: Of a host. }
               bytes: { type: integer, format: int64 }
+              grown_bytes: { type: integer, format: int64, description: Since memory became short. }
+              grown_at: { type: string, description: The subtree of a top znode that has nearly all of its growth. }
               percent_of_limit: { $ref: "#/components/schemas/Figure" }
     LoadRule:
       type: object

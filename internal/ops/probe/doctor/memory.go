@@ -3,25 +3,31 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 
 	"paddock/internal/data/datalimit"
 )
 
 // dataMemory is what a paddock's metrics say about memory.dataLimit, in bytes. It is zero for other servers.
-type dataMemory struct{ used, watches, sessions, limit, warnFrom, memory int64 }
+type dataMemory struct {
+	use                     datalimit.Use
+	limit, warnFrom, memory int64
+}
 
 func (s *server) dataMemory() dataMemory {
-	m := dataMemory{limit: int64(s.metrics["paddock_data_limit_bytes"]), memory: int64(s.metrics["paddock_memory_bytes"])}
-	m.watches, m.sessions = int64(s.metrics["watches_paddock_data_bytes"]), int64(s.metrics["sessions_paddock_data_bytes"])
-	m.warnFrom = int64(s.metrics["paddock_data_warning_bytes"])
-	for name, bytes := range s.metrics {
-		if strings.HasSuffix(name, "_paddock_data_bytes") {
-			m.used += int64(bytes)
-		}
+	bytes := func(kind string) int64 { return int64(s.metrics[kind+"_paddock_data_bytes"]) }
+	return dataMemory{
+		use: datalimit.Use{Tree: bytes("znodes") + bytes("acls"), Watches: bytes("watches"),
+			Sessions: bytes("sessions"), Connections: bytes("connections")},
+		limit:    int64(s.metrics["paddock_data_limit_bytes"]),
+		warnFrom: int64(s.metrics["paddock_data_warning_bytes"]),
+		memory:   int64(s.metrics["paddock_memory_bytes"]),
 	}
-	return m
+}
+
+func (m dataMemory) policy() datalimit.Policy {
+	return datalimit.New(datalimit.Settings{Limit: m.limit, Memory: m.memory})
 }
 
 // capacity returns how much data the server is made for, or 0 if that is unknown.
@@ -35,53 +41,48 @@ func (m dataMemory) capacity() int64 {
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
-// effect says what a server in that role does near its limit. Only the leader refuses writes, and not because of watches.
+// effect says what a server in that role does near its limit. Only the leader refuses writes.
 func (m dataMemory) effect(role string) (level, effect string) {
-	policy := datalimit.Policy{Limit: m.limit}
-	refusesWrites := policy.Reached(m.used-m.watches, datalimit.LargeAt)
+	policy := m.policy()
+	refusesWrites := policy.Tight(m.use)
 	switch learner := role == "follower" || role == "observer"; {
+	case !policy.SessionsFit(m.use):
+		return failure, "hosts whose sessions have grown get no more"
 	case refusesWrites && learner:
 		return warning, "only the leader refuses writes, but this server would if it led"
 	case refusesWrites:
 		return failure, "growth is refused"
-	case !policy.WatchesFit(datalimit.Use{Tree: m.used - m.watches, Watches: m.watches}, 0):
-		return failure, "clients with many watches get no more"
+	case !policy.WatchesFit(m.use, 0):
+		return failure, "clients whose watches have grown get no more"
 	}
 	return warning, "growth is refused from 90% on"
 }
 
-// checkSessions reports sessions that fill their share of the limit, which the sum of all data does not show.
-func (e *exam) checkSessions(s *server) {
-	m := s.dataMemory()
-	policy := datalimit.Policy{Limit: m.limit}
-	if !policy.SessionsReached(datalimit.Use{Sessions: m.sessions}, datalimit.ManySessionsAt) {
-		return
+// mostGrown returns the end of a sentence that names who has grown most, or "".
+func (s *server) mostGrown() string {
+	if s.diag == nil || s.diag.MostGrown == nil {
+		return ""
 	}
-	sessions, effect := m.sessions/datalimit.SessionBytes, "hosts that have many get no more"
-	if sessions >= policy.MostSessions() {
-		effect = "new ones are refused"
-	}
-	if s.diag != nil && s.diag.MostSessions.Sessions > 0 {
-		effect += fmt.Sprintf("; %s has %d", s.diag.MostSessions.Addr, s.diag.MostSessions.Sessions)
-	}
-	e.find(failure, "memory", s, "there are %d sessions, and memory.dataLimit has room for %d: %s", sessions, policy.MostSessions(), effect).
-		advise("paddock top names the hosts. Look there for a program that opens sessions and does not close them. They expire once it stops.")
+	h := s.diag.MostGrown
+	name := h.String()
+	return fmt.Sprintf("; most of the growth is %.1f MiB in %s", mebibytes(h.Grown), cmp.Or(h.GrownAt, name))
 }
 
 // checkMemory reports data near its limit, and a limit that protects nothing.
 func (e *exam) checkMemory(s *server) {
 	m := s.dataMemory()
+	used := m.use.Total()
 	switch {
-	case m.limit > 0 && m.used >= datalimit.Warning(m.limit):
+	case m.policy().Short(m.use):
 		level, effect := m.effect(s.role())
-		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s", mebibytes(m.used), 100*m.used/m.limit, effect).
-			advise("paddock top and the server's log name who holds the memory. Delete what has leaked, or raise memory.dataLimit and the memory.")
-	case m.warnFrom > 0 && m.used >= m.warnFrom:
+		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s%s",
+			mebibytes(used), 100*used/m.limit, effect, s.mostGrown()).
+			advise("paddock top and the server's log name what has grown. Delete what has leaked, or raise memory.dataLimit and the memory.")
+	case m.warnFrom > 0 && used >= m.warnFrom:
 		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, ZOO_HEAP_SIZE or the pod's request, "+
-			"which limit nothing", mebibytes(m.used)).
+			"which limit nothing%s", mebibytes(used), s.mostGrown()).
 			advise("Delete what has leaked, or set memory.dataLimit to what the data may take.")
 	}
-	e.checkSessions(s)
 	const advice = "Remove memory.dataLimit, so that it follows the memory, or give the server more memory."
 	switch {
 	case m.memory == 0:

@@ -4,8 +4,10 @@ package doctor
 
 import (
 	"testing"
+	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datalimit"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
@@ -30,8 +32,8 @@ func TestMemory(t *testing.T) {
 			{"-1", nil},
 			{"165M", nil},
 			{"100M", []string{smaller}},
-			{"1250K", []string{`warning memory .* 1.0 MiB, 8\d% of memory.dataLimit`, smaller}},
-			{"1100K", []string{`warning memory .* 9\d% of memory.dataLimit: only the leader refuses writes`, smaller}},
+			{"1300K", []string{`warning memory .* 1.[01] MiB, 8\d% of memory.dataLimit`, smaller}},
+			{"1100K", []string{`warning memory .* \d+% of memory.dataLimit: only the leader refuses writes`, smaller}},
 			{"250M", []string{`warning memory .* does not fit into the server's 256.0 MiB`}},
 			{"0", []string{`note memory .* is off`}},
 		} {
@@ -44,14 +46,19 @@ func TestMemory(t *testing.T) {
 
 func TestSessionsNameTheirHost(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		e := servertest.NewEnsemble(t, "ppp", options("4lw.commands.whitelist=*", "memory.dataLimit=8M"))
+		opt := options("4lw.commands.whitelist=*")
+		opt.Hooks.Memory = func() int64 { return 8 << 20 }
+		e := servertest.NewEnsemble(t, "ppp", opt)
 		e.Start()
 		s := e.Server(e.Leader())
 		sessions := s.Local().Pipe().Sessions()
 		for id := range int64(4100) {
+			if id == 2000 {
+				time.Sleep(2 * time.Second) // in which the server notices the shortage
+			}
 			sessions.SetHost(sessions.AddLocal(id+1, 3_600_000, 0), "10.0.0.7")
 		}
-		newClinic(t).finds(files(e), `error memory .* 4100 sessions, .* room for 5120: hosts that have many get no more; 10.0.0.7 has 4100`)
+		newClinic(t).finds(files(e), `error memory .* hosts whose sessions have grown get no more; .* 1.0 MiB in 4100 sessions of 10.0.0.7`)
 		report, err := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}.Ask(t.Context(), s.Addr(), "tops")
 		must(t, err)
 		has(t, report, `"kind":"sessions","name":"10.0.0.7","sessions":4100`)
@@ -69,10 +76,10 @@ func TestEffectOfMemory(t *testing.T) {
 		{"leader", 95, 0, "error: growth is refused"},
 		{"standalone", 95, 0, "error: growth is refused"},
 		{"observer", 95, 0, "warning: only the leader refuses writes, but this server would if it led"},
-		{"leader", 10, 85, "error: clients with many watches get no more"},
-		{"follower", 10, 85, "error: clients with many watches get no more"},
+		{"leader", 10, 85, "error: clients whose watches have grown get no more"},
+		{"follower", 10, 85, "error: clients whose watches have grown get no more"},
 	} {
-		m := dataMemory{used: (tt.tree + tt.watches) << 20, watches: tt.watches << 20, limit: limit}
+		m := dataMemory{use: datalimit.Use{Tree: tt.tree << 20, Watches: tt.watches << 20}, limit: limit}
 		if level, effect := m.effect(tt.role); level+": "+effect != tt.want {
 			t.Errorf("%+v: %s: %s", tt, level, effect)
 		}

@@ -3,13 +3,12 @@
 package top
 
 import (
-	"cmp"
 	"slices"
 
 	"paddock/internal/observe/usage"
 )
 
-// holders returns the holders of memory of all servers, the fullest server first and then the largest holder.
+// holders returns the holders of memory of all servers, by their growth and then by their size.
 // Every member has the same znodes, so a top znode appears once, with the highest figures.
 func holders(reports []usage.Report) (all []usage.Holder) {
 	for _, r := range reports {
@@ -20,9 +19,7 @@ func holders(reports []usage.Report) (all []usage.Holder) {
 			all = append(all, h)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b usage.Holder) int {
-		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(b.Bytes, a.Bytes))
-	})
+	slices.SortStableFunc(all, usage.Holder.Rank)
 	seen := map[string]bool{}
 	return slices.DeleteFunc(all, func(h usage.Holder) bool {
 		if h.Kind != usage.Znodes {
@@ -34,7 +31,7 @@ func holders(reports []usage.Report) (all []usage.Holder) {
 	})
 }
 
-// topHolders returns the fullest server, and the n largest holders in any server.
+// topHolders returns the fullest server, and the first n holders in any server.
 func topHolders(all []usage.Holder, n int) []usage.Holder {
 	isServer := func(h usage.Holder) bool { return h.Kind == usage.AllData }
 	fullest := slices.IndexFunc(all, isServer)

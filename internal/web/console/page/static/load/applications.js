@@ -40,23 +40,28 @@ const mostHolders = 8;
 const nearLimit = 80;
 
 /**
- * @param {Holder[]} holders The fullest server first.
+ * @param {Holder[]} holders The fullest server first, and then by their growth.
  * @param {string} chroot
  */
 export function memoryCard([server, ...holders], chroot) {
   if (!server) return null;
   const percent = server.percent_of_limit;
   // The names are the whole server's, so below a chroot they lead nowhere.
-  const isPath = (/** @type {Holder} */ { kind, name }) => kind === 'znodes' && !chroot && !name.endsWith('(hidden)');
+  const pathOrLink = (/** @type {string} */ path) =>
+    (chroot || path.endsWith('(hidden)') ? h('span', { class: 'mono' }, path) : znodeLink(path));
+  const nameOf = (/** @type {Holder} */ { kind, name, session, grown_at: grownAt = name }) => (kind === 'znodes'
+    ? [pathOrLink(name), grownAt !== name && [h('span', { class: 'muted' }, ' grows in '), pathOrLink(grownAt)]].flat()
+    : h('span', { class: 'mono' }, name, ' ', h('span', { class: 'muted' }, session)));
+  const grown = { title: 'Grown', class: 'number', cell: (/** @type {Holder} */ holder) => bytes(holder.grown_bytes ?? 0) };
   return card('Memory',
     [
       h('span', { class: 'muted' }, `${bytes(server.bytes)} on `, h('span', { class: 'mono' }, server.name), percent === null && ', which has no data limit'),
       percent !== null && h('span', { class: 'row gauge' }, share(percent, percent < nearLimit ? 'good' : 'bad'), h('span', { class: 'muted' }, 'of its data limit')),
     ],
     table('Holders of memory', [
-      { title: 'Holder', class: 'wide', cell: (holder) =>
-        (isPath(holder) ? znodeLink(holder.name) : h('span', { class: 'mono' }, holder.name, ' ', h('span', { class: 'muted' }, holder.session))) },
+      { title: 'Holder', class: 'wide', cell: nameOf },
       { title: 'Holds', cell: ({ kind }) => kind },
+      ...(holders.some((holder) => holder.grown_bytes) ? [grown] : []),
       { title: 'Size', class: 'number', cell: (holder) => bytes(holder.bytes) },
       { title: 'Share', class: 'number', cell: (holder) => share((100 * holder.bytes) / server.bytes) },
     ], holders.slice(0, mostHolders)));

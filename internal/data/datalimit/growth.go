@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package datalimit
+
+import (
+	"sync"
+	"sync/atomic"
+)
+
+// A Size is the memory of some znodes, in bytes.
+type Size struct {
+	All       int64
+	Ephemeral int64 // the part of the znodes that the server removes itself: ephemeral, container and TTL znodes
+}
+
+// Plus returns the sum of two sizes.
+func (a Size) Plus(b Size) Size { return Size{a.All + b.All, a.Ephemeral + b.Ephemeral} }
+
+// Minus returns the difference of two sizes.
+func (a Size) Minus(b Size) Size { return Size{a.All - b.All, a.Ephemeral - b.Ephemeral} }
+
+// Growth knows whether memory is short, and by how much each subtree has grown since the shortage began. Every member
+// counts what it applies. So each can name a leak, and a new leader gives the leak no new allowance.
+//
+// The zero value is ready, and is safe for concurrent use.
+type Growth struct {
+	shortage atomic.Int64 // see Shortage
+	grown    atomic.Int64 // see Grown
+
+	mu        sync.Mutex
+	policy    Policy
+	others    Use  // all but the tree, as of the last Follow
+	tree      Size // as of the last Resize
+	shortages int64
+
+	// These describe the present shortage.
+	root      *subtree // nil without a shortage
+	subtrees  int      // below root
+	start     int64    // the tree's bytes at the beginning
+	inherited int64
+}
+
+// Shortage returns the number of the present shortage, or 0 if memory is not short. It takes no lock.
+func (g *Growth) Shortage() int64 { return g.shortage.Load() }
+
+// Grown returns by how many bytes the tree has grown during the shortage, or 0. It takes no lock.
+func (g *Growth) Grown() int64 { return g.grown.Load() }
+
+// Follow takes the policy in force, and the use of all but the tree.
+func (g *Growth) Follow(p Policy, u Use) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	lowered := p.Limit < g.policy.Limit
+	g.policy, g.others = p, u
+	if lowered {
+		g.accept()
+	}
+	g.review()
+}
+
+// Resize takes the size of the tree, after a batch of changes.
+func (g *Growth) Resize(tree Size) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.tree = tree
+	g.review()
+}
+
+// Reset forgets the tree, which is being replaced. No shortage begins before the next Resize.
+func (g *Growth) Reset() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.tree = Size{}
+	g.end()
+}
+
+// review begins or ends a shortage.
+func (g *Growth) review() {
+	u := g.use(g.tree.All)
+	switch {
+	case g.root == nil && g.tree.All > 0 && g.policy.Short(u):
+		g.root, g.start, g.inherited = new(subtree), g.tree.All, g.persistent()
+		g.shortages++
+		g.shortage.Store(g.shortages)
+	case g.root != nil && g.policy.ended(u):
+		g.end()
+	}
+}
+
+func (g *Growth) end() {
+	g.root, g.subtrees = nil, 0
+	g.shortage.Store(0)
+	g.grown.Store(0)
+}
+
+func (g *Growth) use(tree int64) Use {
+	u := g.others
+	u.Tree = tree
+	return u
+}
+
+func (g *Growth) persistent() int64 { return g.tree.All - g.tree.Ephemeral }
+
+// Accept allows each subtree what it holds now. A new leader calls it, since its predecessor may have had more memory.
+func (g *Growth) Accept() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.accept()
+}
+
+func (g *Growth) accept() {
+	if g.root != nil {
+		g.root.accept()
+		g.inherited = g.persistent()
+	}
+}
+
+// Inherited returns the size of the tree that the server has not judged itself: at the beginning of the shortage, or
+// at the last Accept. Ephemeral znodes do not count, or their reserve would raise the limit at each restart.
+func (g *Growth) Inherited() int64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.root == nil {
+		return g.persistent()
+	}
+	return g.inherited
+}
+
+// Add counts a committed change of the znode at path. It does not keep path.
+func (g *Growth) Add(path string, change Size) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.root == nil {
+		return
+	}
+	grown := g.root.grown.All + change.All
+	g.grown.Store(max(0, grown))
+	r := g.policy.treeRoom(g.use(g.start + grown))
+	s := g.root
+	s.add(change, r)
+	for _, name := range Levels(path) {
+		child := s.child(name)
+		if child == nil {
+			child = s.addChild(name)
+			g.subtrees++
+		}
+		s = child
+		s.add(change, r)
+	}
+	if g.subtrees > mostSubtrees {
+		g.subtrees = g.root.prune(mostSubtrees / 2)
+	}
+}
+
+// Target describes a write to path. pending returns what is not yet committed of a subtree's growth, that write
+// included. It takes the paths of Levels, and "" for the root.
+//
+// The blame lies halfway between the ancestor that has grown most and the one that has grown least. So a leak has the
+// full blame. Its neighbour under a common parent has half of it, and finds room when the leak has stopped. A leak
+// that is spread over many directories has half of it too, and leaves room for other top znodes.
+func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s, to := g.root, Target{TreeMost: g.tree.All}
+	if s != nil {
+		to.TreeMost = g.start + s.allowed
+	}
+	ancestors := make([]Size, 0, mostLevels)
+	ofRoot := s.growth().Plus(pending(""))
+	for prefix, name := range Levels(path) {
+		s = s.child(name)
+		grown := s.growth().Plus(pending(prefix))
+		to.Regains = to.Regains || grown.All <= s.allowance()
+		if len(prefix) < len(path) {
+			ancestors = append(ancestors, grown)
+		}
+	}
+	if len(ancestors) == 0 { // a top znode is the neighbour of all others
+		ancestors = append(ancestors, ofRoot, Size{})
+	}
+	to.Grown = halfway(ancestors)
+	return to
+}
+
+// halfway returns the mean of the least and the greatest growth. What has shrunk counts as 0.
+func halfway(sizes []Size) Size {
+	least, most := sizes[0], sizes[0]
+	for _, s := range sizes {
+		least = Size{min(least.All, s.All), min(least.Ephemeral, s.Ephemeral)}
+		most = Size{max(most.All, s.All), max(most.Ephemeral, s.Ephemeral)}
+	}
+	return Size{(max(0, least.All) + max(0, most.All)) / 2, (max(0, least.Ephemeral) + max(0, most.Ephemeral)) / 2}
+}
+
+// A Grower is a top znode that has grown during the shortage.
+type Grower struct {
+	Name  string // without the slash; "" for many small top znodes together
+	Grown int64
+	Path  string // the deepest subtree that has nearly all of that growth
+}
+
+// Growers returns the n top znodes that have grown most, and the root if the others together have grown more.
+func (g *Growth) Growers(n int) (list []Grower) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.root == nil {
+		return nil
+	}
+	rest := g.root.grown.All
+	for _, top := range g.root.childrenBy((*subtree).bytes) {
+		if len(list) == n || top.bytes() <= 0 {
+			break
+		}
+		list = append(list, Grower{top.name, top.bytes(), top.origin("")})
+		rest -= top.bytes()
+	}
+	if len(list) > 0 && rest > list[0].Grown {
+		list = append(list, Grower{"", rest, "/"})
+	}
+	return list
+}

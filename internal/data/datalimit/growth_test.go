@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package datalimit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A member applies the writes that it allows, in a container of 256 MiB.
+type member struct {
+	growth  Growth
+	setting int64
+	policy  Policy
+	tree    int64
+}
+
+func start(setting, tree int64) *member {
+	m := &member{setting: setting, tree: tree}
+	m.growth.Resize(Size{All: tree})
+	m.follow()
+	return m
+}
+
+func (m *member) follow() {
+	m.policy = New(Settings{Limit: m.setting, Memory: 256 * mib, Inherited: m.growth.Inherited()})
+	m.growth.Follow(m.policy, Use{})
+}
+
+func (m *member) apply(path string, bytes int64) {
+	m.growth.Add(path, Size{All: bytes})
+	m.tree += bytes
+	m.growth.Resize(Size{All: m.tree})
+}
+
+func (m *member) write(path string, bytes int64) bool {
+	to := m.growth.Target(path, func(string) Size { return Size{All: bytes} })
+	allowed := m.policy.Write(Use{Tree: m.tree + bytes}, to) == None
+	if allowed {
+		m.apply(path, bytes)
+	}
+	return allowed
+}
+
+// leak creates znodes of 1 KiB until one is refused. Their paths are format with a number.
+func (m *member) leak(format string) {
+	for n := 0; m.write(fmt.Sprintf(format, m.tree+int64(n)), 1<<10); n++ {
+	}
+}
+
+func TestSteadySubtreeBesideALeak(t *testing.T) {
+	for _, tc := range []struct{ leak, steady string }{
+		{"/reports/jobs/%d", "/kafka"},
+		{"/apps/reports/%d", "/apps/kafka"},
+		{"/a/b/c/d/reports/%d", "/a/b/c/d/kafka"},
+		{"/reports/%d/state", "/kafka"},
+		{"/job%d", "/kafka"},
+		{"/reports/" + strings.Repeat("x", 300) + "%d", "/kafka"},
+	} {
+		t.Run(tc.leak, func(t *testing.T) {
+			m := start(100*mib, 80*mib)
+			m.apply(tc.steady+"/old/x", -2*mib)
+			m.leak(tc.leak)
+			if m.tree < 89*mib || m.tree > 95*mib || m.growth.subtrees > mostSubtrees {
+				t.Errorf("the leak ends at %d MiB, with %d subtrees", m.tree/mib, m.growth.subtrees)
+			}
+			if !m.write(tc.steady+"/new/y", 2*mib) {
+				t.Error("the steady subtree does not get back what it had freed")
+			}
+			if !m.write(tc.steady+"/new/z", 100<<10) {
+				t.Error("the steady subtree cannot create a znode before it deletes one")
+			}
+		})
+	}
+}
+
+func TestSubtreeThatHasStoppedGrowing(t *testing.T) {
+	m := start(100*mib, 80*mib)
+	m.write("/kafka/a", 9*mib)
+	m.leak("/reports/%d")
+	m.apply("/kafka/a", -mib)
+	if m.write("/kafka/b", mib+1) || !m.write("/kafka/b", mib) {
+		t.Error("the subtree does not get exactly what it had")
+	}
+}
+
+func TestLeakGainsOnlyOnceFromItsNeighbour(t *testing.T) {
+	m := start(100*mib, 80*mib)
+	for round := range 20 {
+		m.apply("/apps/kafka/x", -4*mib)
+		m.leak("/apps/reports/%d")
+		if !m.write("/apps/kafka/x", 4*mib) || m.tree > 94*mib+mib/2 {
+			t.Fatalf("round %d: the tree has %d MiB", round, m.tree/mib)
+		}
+	}
+}
+
+func TestNewLeaderAndRestart(t *testing.T) {
+	for _, tc := range []struct{ tree, most int64 }{{134, 168}, {170, 188}, {200, 200}} {
+		m := start(Automatic, tc.tree*mib)
+		for range 30 {
+			m.leak("/reports/%d")
+			before := m.tree
+			m.growth.Accept()
+			m.follow()
+			m.leak("/reports/%d")
+			if m.tree != before && tc.tree < 168 {
+				t.Fatalf("a new leader gives the leak %d bytes", m.tree-before)
+			}
+			m = start(Automatic, m.tree)
+		}
+		if m.tree > tc.most*mib {
+			t.Errorf("restarts take a tree of %d MiB to %d MiB", tc.tree, m.tree/mib)
+		}
+	}
+}
+
+func TestSmallerMemberBecomesLeader(t *testing.T) {
+	m := start(100*mib, 80*mib)
+	m.apply("/kafka/a", 50*mib) // which a larger leader has allowed
+	m.growth.Accept()
+	m.apply("/kafka/a", -mib)
+	if !m.write("/kafka/b", mib) || m.write("/kafka/c", 1) {
+		t.Error("the subtree does not get exactly what it had")
+	}
+}
+
+func TestGrowers(t *testing.T) {
+	m := start(100*mib, 79*mib)
+	m.apply("/kafka/before", mib)
+	m.apply("/kafka/a", 1000)
+	m.apply("/shrunk/a", -1000)
+	for n := range 10_000 {
+		m.apply(fmt.Sprint("/apps/reports/", n), 100)
+	}
+	want := []Grower{{"apps", 1_000_000, "/apps/reports"}, {"kafka", 1000, "/kafka/a"}}
+	if got := m.growth.Growers(3); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	for n := range 10_000 {
+		m.apply(fmt.Sprint("/job", n), 500)
+	}
+	if got := m.growth.Growers(1); len(got) != 2 || got[1].Path != "/" {
+		t.Errorf("after a leak of top znodes: %v", got)
+	}
+	m.apply("/kafka/before", -12*mib)
+	if got := m.growth.Growers(3); got != nil || m.growth.Shortage() != 0 {
+		t.Errorf("after the shortage: %v", got)
+	}
+}

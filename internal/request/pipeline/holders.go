@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"cmp"
+	"slices"
+)
+
+// This file ranks who holds the memory for data: by growth during a shortage, and then by size.
+
+// Held is the memory of a holder, in bytes.
+type Held struct {
+	Bytes int64
+	Grown int64 // since the shortage began; 0 if it has shrunk, or if memory is not short
+}
+
+func (a Held) rank(b Held) int {
+	return cmp.Or(cmp.Compare(b.Grown, a.Grown), cmp.Compare(b.Bytes, a.Bytes))
+}
+
+// held returns the Held of a client's watches or a host's sessions, whose counts of growth never rest.
+func (m *Memory) held(bytes, grown int64) Held {
+	shortage := m.Growth().Shortage()
+	if shortage == 0 || shortage != m.marked.Load() {
+		return Held{Bytes: bytes}
+	}
+	return Held{bytes, max(0, grown)}
+}
+
+// A TopZnode is a subtree directly under the root. The top znodes themselves count together, as "/".
+type TopZnode struct {
+	Path    string
+	GrownAt string // the subtree that has nearly all of the growth, or ""
+	Held
+}
+
+// TopZnodes returns the first n top znodes, or none while the tree is being replaced.
+func (m *Memory) TopZnodes(n int) (list []TopZnode) {
+	if m.srv.loading.Load() {
+		return nil
+	}
+	v := m.srv.tree.View(0)
+	defer v.Close()
+	listed := map[string]bool{}
+	for _, g := range m.Growth().Growers(n) {
+		listed[g.Name] = true
+		list = append(list, TopZnode{"/" + g.Name, g.Path, Held{max(v.HeldBy(g.Name), g.Grown), g.Grown}})
+	}
+	for _, h := range v.Largest(n) {
+		if !listed[h.Name] {
+			list = append(list, TopZnode{Path: "/" + h.Name, Held: Held{Bytes: h.Bytes}})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b TopZnode) int { return a.rank(b.Held) })
+	return list[:min(n, len(list))]
+}
+
+// A Watcher is a client and the memory of its watches.
+type Watcher struct {
+	Client *Client
+	Held
+}
+
+// Watchers returns the clients that have watches.
+func (m *Memory) Watchers() (list []Watcher) {
+	for _, c := range m.srv.clients.all() {
+		if h := c.watches.Holding(); h.Bytes > 0 {
+			list = append(list, Watcher{c, m.held(h.Bytes, h.Grown)})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b Watcher) int { return a.rank(b.Held) })
+	return list
+}
+
+// A Host is an address of clients, and the memory of their sessions and connections.
+type Host struct {
+	Addr     string
+	Sessions int
+	Held
+}
+
+// Hosts returns the first n hosts.
+func (m *Memory) Hosts(n int) (list []Host) {
+	use := m.Use()
+	for _, host := range m.srv.sessions.Hosts() {
+		h := holdingOf(host, use)
+		list = append(list, Host{host.Addr, host.Sessions, m.held(h.Bytes, h.Grown)})
+	}
+	slices.SortFunc(list, func(a, b Host) int { return cmp.Or(a.rank(b.Held), cmp.Compare(a.Addr, b.Addr)) })
+	return list[:min(n, len(list))]
+}
