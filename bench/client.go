@@ -42,6 +42,11 @@ func dialWith(addr string, handshake buffer, timeout time.Duration) (*client, er
 	if secure {
 		conn = tls.Client(conn, credentials().client)
 	}
+	return open(conn, handshake, timeout)
+}
+
+// open makes the handshake. It closes conn if that fails.
+func open(conn net.Conn, handshake buffer, timeout time.Duration) (*client, error) {
 	c := &client{conn: conn, timeout: timeout}
 	frame, err := c.exchange(handshake)
 	if c.session = parseSession(frame); err == nil && c.session.id == 0 {

@@ -64,18 +64,23 @@ func leaksMain(args []string) error {
 	fs := t.flags("leaks", leakNames)
 	fs.DurationVar(&t.duration, "d", 10*time.Minute, "time of each leak")
 	fs.Parse(args)
-	chosen, err := t.chosen(leakNames)
+	return t.inContainers(fs.Args(), leakNames, t.duration, leakColumns, t.measure)
+}
+
+// inContainers tries the chosen leaks on members of leakMemory, and reports them.
+func (t *trial) inContainers(servers, cases []string, d time.Duration, columns []string,
+	measure func(s *system, name string) ([]string, error)) error {
+	chosen, err := t.chosen(cases)
 	if err != nil {
 		return err
 	}
-	if t.duration <= 0 {
+	if d <= 0 {
 		return errors.New("-d must be positive")
 	}
 	contain, err := container(leakMemory)
 	if err != nil {
 		return err
 	}
-	servers := fs.Args()
 	if len(servers) == 0 {
 		servers = []string{"paddock"}
 	}
@@ -86,11 +91,11 @@ func leaksMain(args []string) error {
 		for _, s := range systems {
 			s.command = slices.Concat(contain, s.command)
 			for _, name := range chosen {
-				fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %s for %v\n", clock().Seconds(), s.name, name, t.duration)
-				t.try(s, name, func() ([]string, error) { return t.measure(s, name) })
+				fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %s for %v\n", clock().Seconds(), s.name, name, d)
+				t.try(s, name, func() ([]string, error) { return measure(s, name) })
 			}
 		}
-		return t.report(os.Stdout, leakColumns...)
+		return t.report(os.Stdout, columns...)
 	})
 }
 
@@ -148,9 +153,9 @@ func (t *leakTrial) leakAndRecover(s *system, leader *server, name string, most 
 type leaker struct {
 	leak
 	*client
-	system            *system
-	most              *peakBytes
-	accepted, refused int
+	system *system
+	most   *peakBytes
+	tally
 }
 
 // run leaks for d, and at least until the first refusal. It ends early if a member dies.
@@ -243,19 +248,7 @@ func startLocker(ctx context.Context, addr string) (*locker, error) {
 	if err := l.lock(addr); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	result := make(chan error, 1)
-	go func() {
-		var err error
-		for err == nil && sleep(ctx, time.Second) {
-			err = l.lock(addr)
-		}
-		result <- err
-	}()
-	l.stop = func() error {
-		cancel()
-		return <-result
-	}
+	l.stop = repeat(ctx, time.Second, func() error { return l.lock(addr) })
 	return l, nil
 }
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// A trial is what the commands failover, calm and leaks share. Each tries some cases, on a new
+// A trial is what the commands failover, calm, leaks and steady share. Each tries some cases, on a new
 // ensemble for each case and system, and prints a row for each.
 type trial struct {
 	voters int
