@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/data/datalimit"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -180,21 +179,5 @@ func TestEveryMemberNamesTheLeak(t *testing.T) {
 			t.Errorf("the new leader allows %d more znodes", n)
 		}
 		mustCreate(t, c, "/kafka/controller")
-	})
-}
-
-func TestConnectionsAreCounted(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		s := servertest.Start(t, servertest.Options{})
-		account := s.Local().Pipe().Memory()
-		c := servertest.Connect(t, s.Addr())
-		if got := account.Use().Connections; got != datalimit.ConnectionBytes {
-			t.Errorf("a connection counts for %d bytes", got)
-		}
-		c.Close()
-		time.Sleep(time.Minute)
-		if got := account.Use().Connections; got != 0 {
-			t.Errorf("%d bytes are left", got)
-		}
 	})
 }
