@@ -13,16 +13,22 @@ import (
 type dataMemory struct {
 	use                     datalimit.Use
 	limit, warnFrom, memory int64
+	refused                 bool // at some time since the start
 }
 
 func (s *server) dataMemory() dataMemory {
 	bytes := func(kind string) int64 { return int64(s.metrics[kind+"_paddock_data_bytes"]) }
+	refusals := 0.0
+	for why := datalimit.None + 1; why < datalimit.Refusals; why++ {
+		refusals += s.metrics[why.String()+"_paddock_refused_total"]
+	}
 	return dataMemory{
 		use: datalimit.Use{Tree: bytes("znodes") + bytes("acls"), Watches: bytes("watches"),
 			Sessions: bytes("sessions"), Connections: bytes("connections")},
 		limit:    int64(s.metrics["paddock_data_limit_bytes"]),
 		warnFrom: int64(s.metrics["paddock_data_warning_bytes"]),
 		memory:   int64(s.metrics["paddock_memory_bytes"]),
+		refused:  refusals > 0,
 	}
 }
 
@@ -43,16 +49,19 @@ func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
 // effect says what a server in that role does near its limit. Only the leader refuses writes.
 func (m dataMemory) effect(role string) (level, effect string) {
-	policy := m.policy()
-	refusesWrites := policy.Tight(m.use)
+	policy, use := m.policy(), m.use
+	if m.refused { // a leak stops one request short of its bound
+		use.Tree += min(1<<20, m.limit/20)
+	}
+	refusesWrites := policy.Tight(use)
 	switch learner := role == "follower" || role == "observer"; {
-	case !policy.SessionsFit(m.use):
+	case !policy.SessionsFit(use):
 		return failure, "hosts whose sessions have grown get no more"
 	case refusesWrites && learner:
 		return warning, "only the leader refuses writes, but this server would if it led"
 	case refusesWrites:
 		return failure, "growth is refused"
-	case !policy.WatchesFit(m.use, 0):
+	case !policy.WatchesFit(use, 0):
 		return failure, "clients whose watches have grown get no more"
 	}
 	return warning, "growth is refused from 90% on"

@@ -86,6 +86,15 @@ func TestEffectOfMemory(t *testing.T) {
 	}
 }
 
+func TestLeakJustBelowItsBound(t *testing.T) {
+	for refused, want := range map[bool]string{false: warning, true: failure} {
+		m := dataMemory{use: datalimit.Use{Tree: 90<<20 - 1000}, limit: 100 << 20, refused: refused}
+		if level, effect := m.effect("leader"); level != want {
+			t.Errorf("after a refusal (%v): %s: %s", refused, level, effect)
+		}
+	}
+}
+
 func TestCapacity(t *testing.T) {
 	for m, want := range map[dataMemory]int64{
 		{}: 0, {limit: 5}: 5, {memory: 256 << 20}: 168 << 20, {limit: 200 << 20, memory: 256 << 20}: 168 << 20,
