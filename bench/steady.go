@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	steadyZnodes = 45_000 // with their watches, 60 % of the data limit of leakMemory
+	steadyZnodes = 47_400 // with their watches, 60 % of the data limit of leakMemory
 	steadyValue  = 2000   // bytes
 	steadyPause  = 50 * time.Millisecond
 )
