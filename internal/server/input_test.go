@@ -69,6 +69,26 @@ func TestLargeWritesUnderARuleWaitUnread(t *testing.T) {
 	})
 }
 
+// beginLargeWrite connects a client that stops in the middle of a request.
+func beginLargeWrite(t *testing.T, s *servertest.Server) {
+	start := jute.Append(binary.BigEndian.AppendUint32(nil, largeWrite), &proto.RequestHeader{Type: proto.OpSetData})
+	newAuthProbe(t, s, patience).Write(append(start, make([]byte, 20_000)...))
+}
+
+func TestClientsThatWaitForMemoryAreBounded(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		const clients, room = 400, 2 + 342 // twice 8 MiB, at 48 KiB each
+		s, _ := withSmallBudget(t, map[string]string{"maxClientCnxns": "0"})
+		for range clients {
+			beginLargeWrite(t, s)
+		}
+		time.Sleep(time.Second)
+		if n := len(s.Local().Pipe().Clients()) - 1; n != room {
+			t.Errorf("%d clients stay, want %d", n, room)
+		}
+	})
+}
+
 func TestStalledSendersHoldUpOnlyLongWritesAndNotForLong(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s, c := withSmallBudget(t, nil)
@@ -79,8 +99,7 @@ func TestStalledSendersHoldUpOnlyLongWritesAndNotForLong(t *testing.T) {
 			deletes = append(deletes, zk.DeleteOp(path, -1))
 		}
 		for range 2 {
-			start := jute.Append(binary.BigEndian.AppendUint32(nil, largeWrite), &proto.RequestHeader{Type: proto.OpSetData})
-			newAuthProbe(t, s, patience).Write(append(start, make([]byte, 100_000)...))
+			beginLargeWrite(t, s)
 		}
 		time.Sleep(time.Second)
 		began := time.Now()

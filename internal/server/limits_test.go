@@ -265,6 +265,24 @@ func TestWhatEndsAHold(t *testing.T) {
 	}
 }
 
+// kazoo closes its socket right after it has asked for the end of its session.
+func TestHeldClientThatClosesAndLeaves(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := withRule(t, "path:/app requests=20", "")
+		p := newAuthProbe(t, s, patience)
+		p.flood(400)
+		time.Sleep(time.Second)
+		p.request(proto.OpCloseSession, &proto.Path{})
+		p.Close()
+		time.Sleep(time.Second)
+		pipe := s.Local().Pipe()
+		served, closed := pipe.RuleUsage()[0].Requests, pipe.Counts().SessionsClosed.Load()
+		if served != 400 || closed != 1 {
+			t.Errorf("%d requests are served, and %d sessions are closed", served, closed)
+		}
+	})
+}
+
 func TestWhatARuleNeverHolds(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s := withRule(t, "ip:127.0.0.1 bytes=1", superSetting(t))

@@ -100,7 +100,8 @@ func (c *conn) Silence(period time.Duration) time.Duration {
 	probing := c.probing.Swap(true)
 	if !probing {
 		period = max(time.Second, period) // the system's least
-		tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: period, Interval: period, Count: unansweredProbes})
+		probes := net.KeepAliveConfig{Enable: true, Idle: period, Interval: period, Count: unansweredProbes}
+		tcp.SetKeepAliveConfig(probes)
 	}
 	return sock.Silence(tcp)
 }

@@ -90,7 +90,8 @@ func (in *input) complete(data []byte) (frame, rest []byte, err error) {
 			return nil, data, unreservedError(size - 4)
 		}
 		if need := len(in.partial) + n; need > cap(in.partial) {
-			room := min(2*need, size, pipeline.FreeInput) // memory follows what has arrived, so a length alone costs nothing
+			// Memory follows what has arrived, so a length alone costs nothing.
+			room := min(2*need, size, pipeline.FreeInput)
 			if in.granted > 0 {
 				room = size // steps would take twice what is reserved
 			}

@@ -58,7 +58,14 @@ func (r *Reader) ReserveFrame(c *Client, start []byte, n int) bool {
 	if c.out.Crowded() { // or it would wait in Serve, with the memory
 		r.awaitReading(c)
 	}
-	if !r.hold(c, claim) {
+	if int64(claim.Waiters()) > r.p.mostWaiters() {
+		r.disconnect(c, "so many large requests wait for memory that there is none to keep another waiting")
+		return false
+	}
+	c.reader.held.inFrame = true
+	passed := r.hold(c, claim)
+	c.reader.held.inFrame = false
+	if !passed {
 		return false
 	}
 	c.admission.input.dueBy.Store(int64(r.p.now() + stalledAfter))

@@ -68,7 +68,7 @@ func (p *Pipeline) Detach(c *Client) {
 	c.out.Discard()
 	p.admission.rules.Leave(&c.admission.rules)
 	c.admission.input.releaseFrame()
-	c.KeepsAhead(0)
+	c.countAhead(0)
 	if c.Session() != nil {
 		p.endUnusedSession(c)
 		p.mu.Lock()

@@ -20,6 +20,7 @@ type heldState struct {
 	behind  bool // its requests may have waited unread, so they are no signs of life
 	closing bool // a closeSession is among them
 	strict  bool // see notePing
+	inFrame bool // it waits for the memory of a frame
 
 	sinceLook  time.Duration // for which it was held since the last look
 	flowing    bool          // the last look has found much
@@ -76,8 +77,8 @@ func (r *Reader) keepHeld(c *Client, w waiter) bool {
 	}
 	h.closing = seen.closes
 	h.flowing = input.Flowing
-	left := !h.closing && (input.Ended || !c.link.Alive()) // a client need not wait for the answer to its close
-	if left || c.out.Closed() {
+	left := input.Ended || c.out.Closed() || !c.link.Alive()
+	if left && !h.closing { // kazoo does not wait for the answer to its close, and its locks must still go
 		r.disconnect(c, "")
 		return false
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // FreeInput is how many bytes of a request a connection may hold without asking the inputBudget. It may
-// hold as many again that it has read ahead.
+// read as many ahead of a request that waits.
 const FreeInput = 16 << 10
 
 // inputBudget bounds the memory of requests, from their first bytes until they are answered
@@ -34,7 +34,12 @@ const (
 
 	mostAhead = 8 << 20 // bytes for one client; each look goes through all of them
 
-	// While others wait for its memory, a frame must arrive at so many bytes a second, with gaps of stalledAfter at most.
+	// waiterCost is the memory of a connection that waits for the budget: FreeInput, the buffer of its last
+	// read, and a goroutine.
+	waiterCost = 48 << 10
+
+	// While others wait for its memory, a frame must arrive at so many bytes a second, with gaps of
+	// stalledAfter at most.
 	slowestSender = 64 << 10
 )
 
@@ -46,6 +51,9 @@ type clientInput struct {
 }
 
 func (s *shared) inputShare() int64 { return s.budget.Capacity() / inputShares }
+
+// mostWaiters returns how many connections may wait for one share. They take half of the heap's limit at most.
+func (s *shared) mostWaiters() int64 { return s.budget.Capacity() / (waiterCost / 2) }
 
 // claimFrame returns the claim for a frame of n bytes that begins with start, or nil if the client may not send it.
 func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
@@ -69,7 +77,8 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	return input.long.Claim(cost, share)
 }
 
-// FrameArrives is called for each n bytes of the frame that ReserveFrame has granted. whole says that they are the last.
+// FrameArrives is called for each n bytes of the frame that ReserveFrame has granted. whole says that they
+// are the last.
 func (c *Client) FrameArrives(n int, whole bool) {
 	due := &c.admission.input.dueBy
 	if whole {
@@ -96,14 +105,20 @@ func (in *clientInput) releaseFrame() {
 }
 
 // KeepsAhead records that the connection has n bytes that it has read ahead. It reports whether it may read more.
+// The client's reader calls it.
 func (c *Client) KeepsAhead(n int) (more bool) {
-	before := c.admission.input.ahead.Swap(int64(n))
-	all := c.srv.admission.input.ahead.Add(int64(n) - before)
-	if n < FreeInput {
+	all := c.countAhead(n)
+	if n < FreeInput && !c.reader.held.inFrame { // the start of that frame has used the free bytes
 		return true
 	}
 	share := c.srv.inputShare()
 	return all < share && int64(n) < min(mostAhead, share/2)
+}
+
+// countAhead returns the bytes of all clients.
+func (c *Client) countAhead(n int) (all int64) {
+	before := c.admission.input.ahead.Swap(int64(n))
+	return c.srv.admission.input.ahead.Add(int64(n) - before)
 }
 
 // disconnectStalledSenders disconnects the clients that do not send the frames for whose memory w waits.
