@@ -15,8 +15,8 @@ import (
 )
 
 // startDocker starts an engine that has the images, and makes it that of the commands docker and docker-compose.
-// It has its own processes, mounts and network, so an engine of this machine does not notice it.
-func startDocker(t *testing.T) {
+// It has its own processes, mounts and network, so an engine of this machine does not notice it. The result is its process.
+func startDocker(t *testing.T) (pid int) {
 	dir := t.TempDir()
 	t.Setenv("DOCKER_HOST", "unix://"+dir+"/socket")
 	t.Setenv("DOCKER_CONTEXT", "")
@@ -29,6 +29,17 @@ func startDocker(t *testing.T) {
 	awaitOutput(t, "Server Version", "docker", "info")
 	run(t, "docker", "load", "-i", built(t, native, "oci.tar"))
 	run(t, "docker", "load", "-i", built(t, native, "shell-oci.tar"))
+	return engine.Process.Pid
+}
+
+// The test of the manual runs in the engine's network, where it reaches the published ports.
+func TestRemediesInTheImage(t *testing.T) {
+	network := fmt.Sprintf("--net=/proc/%d/ns/net", startDocker(t))
+	gateway := run(t, "nsenter", network, "ip", "-4", "-brief", "address", "show", "docker0")
+	t.Setenv("PADDOCK_GATEWAY", regexp.MustCompile(`\d+(\.\d+){3}`).FindString(gateway))
+	t.Setenv("PADDOCK_REMEDIES", "image")
+	t.Log(run(t, "nsenter", network, "go", "test", "-C", repository, "-vet=off", "-count=1", "-v", "-timeout=20m",
+		"-run=^TestRemedies$", "./internal/test/manual"))
 }
 
 // awaitOutput repeats a command until it prints text.

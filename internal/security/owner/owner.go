@@ -52,7 +52,8 @@ func Prove(dataDir string, c net.Conn) (token string, withdraw func(), err error
 	}
 	token = rand.Text()
 	path := proofPath(dataDir, token, c.LocalAddr(), c.RemoteAddr())
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) // readable, so that a copy of the directory does not fail
+	// The file is readable, so that a copy of the directory does not fail.
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return "", nil, fmt.Errorf("this user cannot create a file in %s: %w", filepath.Dir(path), errors.Unwrap(err))
 	}

@@ -27,7 +27,8 @@ func ownerOf(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	descriptor, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
+	handle := windows.Handle(f.Fd())
+	descriptor, err := windows.GetSecurityInfo(handle, windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
 		return "", err
 	}

@@ -19,10 +19,12 @@ import (
 	"paddock/internal/test/testutil"
 )
 
-// A drill plays cases of the page on recovery. One shell is all of its hosts: see testdata/hosts.sh.
+// A drill plays cases of the pages with remedies. One shell is all of its hosts: see testdata/hosts.sh.
 type drill struct {
 	t       *testing.T
 	shell   *shell
+	page    string            // whose cases follow plays
+	inImage bool              // the hosts are containers of a real engine: see image_test.go
 	hosts   []int             // those that the writers use, and that are compared
 	values  map[string]string // for a zxid or a time that the page prints, the one of this run
 	played  []string          // the headings of the cases
@@ -31,7 +33,7 @@ type drill struct {
 
 // newDrill returns a drill in which nothing runs yet, except an empty store for backups.
 func newDrill(t *testing.T, bin string) *drill {
-	d := &drill{t: t, shell: newShell(t, bin), hosts: []int{1, 2, 3}, values: map[string]string{}}
+	d := &drill{t: t, shell: newShell(t, bin), page: recoverPage, hosts: []int{1, 2, 3}, values: map[string]string{}}
 	store := httptest.NewServer(new(storetest.Memory))
 	t.Cleanup(store.Close)
 	t.Cleanup(func() {
@@ -43,6 +45,15 @@ func newDrill(t *testing.T, bin string) *drill {
 	d.shell.run("export " + strings.Join(storetest.Environ(store.URL), " "))
 	d.shell.run(read(t, "internal/test/manual/testdata/hosts.sh"))
 	return d
+}
+
+// run plays a case. Afterwards the ensemble must take writes, and have all that are not given up.
+func (d *drill) run(heading string, play func(d *drill, heading string)) {
+	play(d, heading)
+	if !slices.Contains(d.played, heading) {
+		d.t.Fatal("the drill has not followed the page")
+	}
+	d.write()
 }
 
 // configure gives hosts the zoo.cfg of docs/operate/production.md with further lines, and their myid.
@@ -61,6 +72,10 @@ func (d *drill) configure(lines string, hosts ...int) {
 
 // startHosts starts the ensemble of docs/operate/production.md in an order that makes zk2 the leader.
 func (d *drill) startHosts() {
+	if d.inImage {
+		d.do("$ docker compose up -d\nzk1,zk2,zk3$ paddock status\n…  ready  …")
+		return
+	}
 	d.configure("", 1, 2, 3)
 	d.do(`zk1,zk2$ systemctl start paddock
 zk2$ paddock status
@@ -89,7 +104,7 @@ func (d *drill) nowIs(printed string) {
 func (d *drill) follow(heading string) {
 	d.t.Helper()
 	d.played = append(d.played, heading)
-	d.play(recoverPage, casesOfPage(d.t)[heading])
+	d.play(d.page, casesOfPage(d.t, d.page)[heading])
 }
 
 // do plays commands that are written as in a console block of the page.
@@ -125,6 +140,12 @@ func (d *drill) take(host int, st step, mayFail bool) error {
 	if st.text == "paddock status" {
 		st.text += " localhost:2181"
 	}
+	switch {
+	case d.inImage && st.hosts != "":
+		st.text = fmt.Sprintf("docker compose exec zoo%d %s", host, st.text)
+	case strings.HasPrefix(st.text, "paddock admin ") && !strings.Contains(st.text, "--admin"):
+		st.text += " --admin localhost:8080"
+	}
 	st.hosts, st.text, st.output = "", d.onHost(host, st.text), d.onHost(host, st.output)
 	if err := d.shell.take(st, mayFail); err != nil || unknown == "" {
 		return err
@@ -144,6 +165,10 @@ func (d *drill) onHost(host int, text string) string {
 		"localhost", fmt.Sprintf("zk%d.example.com", host),
 		"systemctl ", fmt.Sprintf("on=%d systemctl ", host),
 	}
+	if d.inImage {
+		pairs = []string{"/etc/zookeeper", "/conf", "/var/lib/paddock", "/data",
+			"zk1.example.com", "zoo1", "zk2.example.com", "zoo2", "zk3.example.com", "zoo3"}
+	}
 	for printed, value := range d.values {
 		pairs = append(pairs, printed, value)
 	}
@@ -152,5 +177,8 @@ func (d *drill) onHost(host int, text string) string {
 
 // address returns the client address of a host.
 func (d *drill) address(host int) string {
+	if d.inImage {
+		return fmt.Sprint("127.0.0.1:218", host) // as deploy/compose/compose.yaml publishes it
+	}
 	return d.shell.withFreePorts(fmt.Sprintf("zk%d.example.com:2181", host))
 }

@@ -63,7 +63,7 @@ var (
 // The examples run the program, so they use real sockets, files and time.
 func TestExamples(t *testing.T) {
 	bin := buildProgram(t)
-	elsewhere := slices.Concat(timedPages, buildingPages, []string{recoverPage})
+	elsewhere := slices.Concat(timedPages, buildingPages, []string{recoverPage, applicationsPage})
 	followPages(t, bin, slices.DeleteFunc(pagesWithExamples(t), func(page string) bool { return slices.Contains(elsewhere, page) }))
 	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
 }
@@ -143,7 +143,7 @@ func (s *shell) take(st step, mayFail bool) error {
 	missing := func(program string) bool { _, err := exec.LookPath(program); return err != nil }
 	switch {
 	case st.hosts != "":
-		return fmt.Errorf("line %d: only %s has hosts", st.line, recoverPage)
+		return fmt.Errorf("line %d: only a drill has hosts", st.line)
 	case st.file != "":
 		name := filepath.Join(s.dir, st.file)
 		must(s.t, os.MkdirAll(filepath.Dir(name), 0o755))
@@ -167,7 +167,7 @@ func (s *shell) take(st step, mayFail bool) error {
 }
 
 var (
-	query      = regexp.MustCompile(`^(ask|grep|paddock status)\b`)
+	query      = regexp.MustCompile(`^(ask|grep|(docker compose exec \w+ )?paddock status)\b`)
 	background = regexp.MustCompile(`&( +#.*)?$`)
 )
 

@@ -38,14 +38,14 @@ var disasters = map[string]func(d *drill, heading string){
 
 // casesOfPage returns the text below each heading. Empty lines before it keep the page's line numbers.
 // The text above the first case has the heading "".
-func casesOfPage(t *testing.T) map[string]string {
+func casesOfPage(t *testing.T, page string) map[string]string {
 	cases := map[string]string{}
 	var heading string
-	for i, line := range strings.Split(read(t, recoverPage), "\n") {
+	for i, line := range strings.Split(read(t, page), "\n") {
 		if strings.HasPrefix(line, "##") {
 			heading = strings.TrimLeft(line, "# ")
 			if cases[heading] != "" {
-				t.Fatalf("%s has %q twice", recoverPage, heading)
+				t.Fatalf("%s has %q twice", page, heading)
 			}
 			cases[heading] = strings.Repeat("\n", i)
 		}
@@ -55,7 +55,7 @@ func casesOfPage(t *testing.T) map[string]string {
 }
 
 func TestEveryRecoveryIsPlayed(t *testing.T) {
-	cases := casesOfPage(t)
+	cases := casesOfPage(t, recoverPage)
 	overview := cases[""]
 	delete(cases, "")
 	if printed, played := slices.Sorted(maps.Keys(cases)), slices.Sorted(maps.Keys(disasters)); !slices.Equal(printed, played) {
@@ -87,19 +87,14 @@ func TestRecoveries(t *testing.T) {
 	for heading, play := range disasters {
 		t.Run(heading, func(t *testing.T) {
 			t.Parallel()
-			d := newDrill(t, bin)
-			play(d, heading)
-			if !slices.Contains(d.played, heading) {
-				t.Fatal("the drill has not followed the page")
-			}
-			d.write()
+			newDrill(t, bin).run(heading, play)
 		})
 	}
 }
 
 const (
-	cli          = "zk1$ paddock cli -server localhost:2181 "
-	createConfig = cli + "create /config\n…\n" + cli + "create /config/db right\n…"
+	cli          = "zk1$ paddock cli -server localhost:2181 -auth digest:shop:PASSWORD "
+	createConfig = cli + "create /config all auth::cdrwa\n…\n" + cli + "create /config/db right auth::cdrwa\n…"
 	checkConfig  = cli + "ls /config\n[db]\n" + cli + "get /config/db\nright"
 )
 
@@ -132,7 +127,7 @@ func spoilSubtree(d *drill, heading string) {
 	d.startHosts()
 	d.do(createConfig)
 	d.write()
-	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra\n…")
+	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra new auth::cdrwa\n…")
 	d.followWhileWriting(heading)
 	d.do(checkConfig)
 }
@@ -259,6 +254,6 @@ func loseAllVolumes(d *drill, heading string) {
 
 func loseInstallation(d *drill, heading string) {
 	loseVolumes(d)
-	d.do("$ rm -r zk?")
+	d.do("$ docker compose down --volumes")
 	d.follow(heading)
 }

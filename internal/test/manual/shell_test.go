@@ -27,18 +27,19 @@ const commandTime = 5 * time.Minute
 
 // A shell is the bash session of one page, in a scratch directory.
 type shell struct {
-	t         *testing.T
-	dir       string
-	clone     string            // the repository
-	ports     map[string]string // the free port for each printed one
-	env       []string
-	terminals map[string]*terminal // by the letter before the prompt
-	outputs   string               // a directory with a file for each command
-	commands  int
-	status    int // of the last command
-	stdin     io.Writer
-	stdout    *os.File
-	statuses  *bufio.Reader // of stdout
+	t            *testing.T
+	dir          string
+	clone        string            // the repository
+	ports        map[string]string // the free port for each printed one
+	printedPorts bool              // the shell has a network to itself, so no port is replaced
+	env          []string
+	terminals    map[string]*terminal // by the letter before the prompt
+	outputs      string               // a directory with a file for each command
+	commands     int
+	status       int // of the last command
+	stdin        io.Writer
+	stdout       *os.File
+	statuses     *bufio.Reader // of stdout
 }
 
 func must(t *testing.T, err error) {
@@ -95,6 +96,9 @@ var (
 
 // withFreePorts replaces the ports that the pages print, and gives each host an address on loopback.
 func (s *shell) withFreePorts(text string) string {
+	if s.printedPorts {
+		return text
+	}
 	return printedPort.ReplaceAllStringFunc(printedHost.ReplaceAllString(text, "127.0.0.$1"), func(port string) string {
 		if s.ports[port] == "" {
 			s.ports[port] = strconv.Itoa(testport.Free(s.t))

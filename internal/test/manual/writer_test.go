@@ -14,12 +14,22 @@ import (
 	"sync"
 	"time"
 
+	"paddock/internal/security/acl"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testutil"
 	"paddock/zk"
 )
 
-// A writer is one run of an application. It creates znodes whose data is their path.
+// teams are the logins of two applications. Each closes its znodes to the other, so no login may change all of them.
+var teams = []string{"shop:PASSWORD", "billing:PASSWORD"}
+
+// closedBy returns the ACL of a team's znodes.
+func closedBy(team string) []zk.ACL {
+	user, _, _ := strings.Cut(team, ":")
+	return []zk.ACL{{Perms: zk.PermAll, Scheme: acl.Digest, ID: user + ":" + acl.DigestHashes([]byte(team))[0]}}
+}
+
+// A writer is one run of the applications. It creates znodes whose data is their path, for each team in turn.
 type writer struct {
 	stop func() // returns when the writer has ended; it may be called again
 	lost bool   // the page says that the recovery gives these writes up
@@ -56,7 +66,7 @@ func (w *writer) run(ctx context.Context, client *zk.Client, prefix string) {
 	pace := time.Tick(5 * time.Millisecond)
 	for n := 0; ctx.Err() == nil; n++ {
 		path := fmt.Sprint(prefix, n)
-		if _, err := client.Create(ctx, path, []byte(path), zk.OpenACL, 0); err == nil {
+		if _, err := client.Create(ctx, path, []byte(path), closedBy(teams[n%len(teams)]), 0); err == nil {
 			w.mu.Lock()
 			w.acknowledged = append(w.acknowledged, path)
 			w.mu.Unlock()
@@ -109,6 +119,11 @@ func (d *drill) compare() {
 func (d *drill) compareWith(client *zk.Client) error {
 	ctx, cancel := context.WithTimeout(d.t.Context(), testutil.Patience)
 	defer cancel()
+	for _, team := range teams {
+		if err := client.AddAuth(ctx, acl.Digest, []byte(team)); err != nil {
+			return err
+		}
+	}
 	for _, w := range d.writers {
 		paths := w.paths()
 		if err := client.Sync(ctx, "/"); err != nil {

@@ -82,7 +82,8 @@ func (a Admin) Others(ctx context.Context, done []Settings, keys []string) (o Ot
 	return o
 }
 
-// askDiag asks at the client port, because an admin server usually listens only on loopback. It returns nil without an answer.
+// askDiag asks at the client port, because an admin server usually listens only on loopback.
+// It returns nil without an answer.
 func (a Admin) askDiag(ctx context.Context, all *quorum.Config, m quorum.Member, known Settings) values {
 	c, port := words.Client{Timeout: askTime, Dial: a.Dial}, known.Ensemble.ClientPort
 	if port == 0 {

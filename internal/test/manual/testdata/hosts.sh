@@ -7,6 +7,8 @@ launch() {
   local host=$1
   shift
   [[ ${pid[host]} ]] && return
+  : >> "log$host"
+  wc -l < "log$host" > "began$host" # the lines of earlier runs
   "$@" >> "log$host" 2>&1 &
   pid[host]=$!
   until (: <> "/dev/tcp/127.0.0.$host/2181") 2> /dev/null; do
@@ -55,6 +57,7 @@ docker() {
   local host
   case $* in
     "compose up -d") for host in 1 2 3; do variables $host && launch $host env "${environment[@]}" paddock container; done ;;
+    "compose down --volumes") rm -r zk? ;;
     "compose stop zoo"[1-3]) on=${3#zoo} systemctl stop paddock ;;
     "compose exec zoo"[1-3]" "*) variables "${3#zoo}" && env "${environment[@]}" "${@:4}" ;;
     *) return 127 ;;

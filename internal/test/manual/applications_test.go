@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package manual
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"paddock/internal/security/acl"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
+	"paddock/zk"
+)
+
+// complaints has a function for each heading of docs/operate/applications.md. It follows the page, and checks the effect.
+var complaints = map[string]func(d *drill, heading string){
+	"The ensemble is slow":         holdApplication,
+	"Rules":                        endRule,
+	"Slow requests":                logSlowRequests,
+	"Memory is growing":            findHolder,
+	"Znodes or ACLs grow":          holdLeak,
+	"Watches grow":                 endWatcher,
+	"Sessions or connections grow": shutHostOut,
+	"All the data is needed":       raiseDataLimit,
+}
+
+var billing = teams[1]
+
+// startBilling starts the ensemble, and returns a client of the team billing at zk3. Its subtree has /billing/jobs.
+func (d *drill) startBilling() *zk.Client {
+	d.startHosts()
+	d.write()
+	c := servertest.Connect(d.t, d.address(3))
+	must(d.t, c.AddAuth(d.t.Context(), acl.Digest, []byte(billing)))
+	for _, path := range []string{"/billing", "/billing/jobs"} {
+		_, err := c.Create(d.t.Context(), path, nil, closedBy(billing), 0)
+		must(d.t, err)
+	}
+	return c
+}
+
+// addJobs creates n znodes below a parent, a hundred at a time.
+func (d *drill) addJobs(c *zk.Client, parent string, n int) error {
+	var ops []zk.Op
+	for range 100 {
+		ops = append(ops, zk.CreateOp(parent+"/job-", nil, closedBy(billing), zk.Sequential))
+	}
+	for range n / len(ops) {
+		if _, err := c.Multi(d.t.Context(), ops...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func holdApplication(d *drill, heading string) {
+	c := d.startBilling()
+	d.follow(heading)
+	began := time.Now()
+	must(d.t, d.addJobs(c, "/billing/jobs", 1200))
+	if took := time.Since(began); took < time.Second { // a second's worth passes at once
+		d.t.Errorf("1,200 writes have taken only %v", took)
+	}
+}
+
+func endRule(d *drill, heading string) {
+	d.startBilling()
+	d.follow("The ensemble is slow")
+	d.follow(heading)
+	d.do("zk3$ paddock admin settings limit.billing\n…no setting…\n$ echo $?\n1")
+}
+
+func logSlowRequests(d *drill, heading string) {
+	d.startBilling()
+	d.follow(heading)
+	d.do("zk1$ paddock admin settings slowRequestMs\n…  slowRequestMs=100 …")
+}
+
+func findHolder(d *drill, heading string) {
+	must(d.t, d.addJobs(d.startBilling(), "/billing/jobs", 1000))
+	d.follow(heading)
+	d.do("zk3$ paddock top --interval 100ms localhost:2181\n…\n…MEMORY\n…\n…  /billing…\n…")
+}
+
+func holdLeak(d *drill, heading string) {
+	c := d.startBilling()
+	must(d.t, d.addJobs(c, "/billing/jobs", 1200))
+	d.follow(heading)
+	must(d.t, d.addJobs(c, "/billing", 900))
+	if err := d.addJobs(c, "/billing", 300); !errors.Is(err, zk.ErrQuotaExceeded) {
+		d.t.Errorf("the leak goes on: %v", err)
+	}
+}
+
+func endWatcher(d *drill, heading string) {
+	c := d.startBilling()
+	_, err := c.Create(d.t.Context(), "/watcher", nil, closedBy(billing), zk.Ephemeral)
+	must(d.t, err)
+	d.values["0x100000a3f2c0001"] = c.SessionID().String()
+	d.do("zk1$ paddock cli sync /\n…")
+	d.follow(heading)
+	d.do("zk1$ paddock cli stat /watcher\nNode does not exist…\n$ echo $?\n1")
+}
+
+func shutHostOut(d *drill, heading string) {
+	c := d.startBilling()
+	identities, err := c.WhoAmI(d.t.Context())
+	must(d.t, err)
+	for _, id := range identities {
+		if id.Scheme == acl.IP {
+			d.values["10.2.0.7"] = id.User
+		}
+	}
+	d.follow(heading)
+	ctx, cancel := context.WithTimeout(d.t.Context(), testutil.Patience)
+	defer cancel()
+	for _, host := range d.hosts {
+		if c, err := zk.Connect(ctx, d.address(host), zk.WithConnectRounds(1)); err == nil {
+			c.Close()
+			d.t.Errorf("zk%d admits the host", host)
+		}
+	}
+	d.do("zk1,zk2,zk3$ paddock admin reset limit.leak\n…")
+}
+
+func raiseDataLimit(d *drill, heading string) {
+	c := d.startBilling()
+	d.do("zk1,zk2,zk3$ paddock admin set memory.dataLimit=1M\n…")
+	grow := func() error {
+		_, err := c.Create(d.t.Context(), "/billing/jobs/job-", make([]byte, 400_000), closedBy(billing), zk.Sequential)
+		return err
+	}
+	testutil.Await(d.t, "a refusal", func() bool { return errors.Is(grow(), zk.ErrQuotaExceeded) })
+	d.follow(heading)
+	must(d.t, grow())
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package manual
+
+import (
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
+	"paddock/zk"
+)
+
+// asides play the advice that the pages give in a sentence, without a block. The ensemble runs, and zk2 leads.
+var asides = map[string]func(d *drill){
+	"undo --values":                undoValues,
+	"restore --keep-new":           keepNewZnodes,
+	"restore --to again":           repeatRestore,
+	"a leader without the history": handOverBeforeRestore,
+	"the whitelist of the manual":  useWhitelist,
+	"restore --dry-run":            dryRunRestore,
+}
+
+const asShop = " --from /etc/zookeeper/zoo.cfg --server localhost:2181 --auth digest:shop:PASSWORD\n"
+
+// spoilConfig changes a value and adds a znode after the time that BEFORE stands for.
+func (d *drill) spoilConfig() {
+	d.do(createConfig)
+	d.nowIs("BEFORE")
+	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra new auth::cdrwa\n…")
+}
+
+const checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/db\nright"
+
+func undoValues(d *drill) {
+	d.spoilConfig()
+	d.do("zk1$ paddock undo /config --values --since BEFORE" + asShop + "…\n" + checkKeptConfig)
+}
+
+func keepNewZnodes(d *drill) {
+	d.spoilConfig()
+	d.do("zk1$ paddock restore --path /config --keep-new --at BEFORE" + asShop + "…\n" + checkKeptConfig)
+}
+
+func dryRunRestore(d *drill) {
+	d.nowIs("BEFORE")
+	d.write()
+	d.do("zk2$ paddock restore --from /etc/zookeeper/zoo.cfg --at BEFORE --admin localhost:8080 --dry-run\n…")
+}
+
+func repeatRestore(d *drill) {
+	d.nowIs("EARLY")
+	d.write()
+	d.backUp()
+	d.do(`$ lose 1 2 3
+zk1$ paddock restore --from /var/backups/paddock --at EARLY --to /etc/zookeeper/zoo.cfg
+restored=…
+zk1$ systemctl start paddock
+zk1$ systemctl stop paddock
+zk1$ paddock restore --from /var/backups/paddock --to /etc/zookeeper/zoo.cfg
+paddock: warning: this replaces an earlier restore…
+restored=…
+zk1,zk2$ systemctl start paddock
+zk1$ paddock status
+…  ready  leader  …
+zk3$ systemctl start paddock`)
+}
+
+// handOverBeforeRestore relies on the election: of two members with the same data, the higher id wins.
+func handOverBeforeRestore(d *drill) {
+	d.nowIs("BEFORE")
+	d.write().lost = true
+	d.follow("One member has lost its data")
+	d.do(`zk2$ systemctl stop paddock
+zk3$ paddock status
+…  ready  leader  …
+zk2$ systemctl start paddock
+zk2$ paddock status
+…  ready  follower  …
+zk3$ paddock handover localhost:2181
+handed over: …
+zk2$ paddock status
+…  ready  leader  …
+zk2$ paddock restore --from /etc/zookeeper/zoo.cfg --at BEFORE --admin localhost:8080
+…
+restored=…`)
+}
+
+var whitelistLine = regexp.MustCompile(`(?m)^4lw\.commands\.whitelist=.*`)
+
+// useWhitelist checks that the examples of all pages have one whitelist, and that no tool asks for another word.
+func useWhitelist(d *drill) {
+	want := whitelistLine.FindString(read(d.t, productionPage))
+	for _, page := range pagesWithExamples(d.t) {
+		if got := whitelistLine.FindString(read(d.t, page)); got != "" && got != want {
+			d.t.Errorf("%s has %s, but %s has %s", page, got, productionPage, want)
+		}
+	}
+	const servers = "zk1.example.com:2181,zk2.example.com:2181,zk3.example.com:2181"
+	holder := servertest.Connect(d.t, d.address(3))
+	_, err := holder.Create(d.t.Context(), "/job", nil, zk.OpenACL, 0)
+	must(d.t, err)
+	_, err = holder.Create(d.t.Context(), "/job/lock-", nil, zk.OpenACL, zk.Ephemeral|zk.Sequential)
+	must(d.t, err)
+	d.do("$ paddock cli sync /\n…\n$ paddock console --server " + servers + " --listen 127.0.0.1:9998 &\n…http…\n…")
+	answers := map[string]string{}
+	for _, route := range []string{"locks?path=/job", "ensemble", "load", "doctor"} {
+		answers[route] = d.askConsole(route)
+	}
+	// The doctor's status does not matter, because a busy machine gives it findings.
+	d.shell.run(d.onHost(1, "paddock doctor /etc/zookeeper/zoo.cfg"))
+	answers["paddock doctor"] = d.shell.output()
+	for name, text := range answers {
+		if strings.Contains(text, "4lw.commands.whitelist") {
+			d.t.Errorf("%s needs another word:\n%s", name, text)
+		}
+	}
+	if !strings.Contains(answers["locks?path=/job"], `"client":"127.0.0.`) ||
+		!strings.Contains(answers["paddock doctor"], "examined") {
+		d.t.Errorf("Locks shows no host, or the doctor has not examined the server: %q", answers)
+	}
+}
+
+// askConsole returns an answer of the console's API. The route load is paddock top without the owner's rights.
+func (d *drill) askConsole(route string) (body string) {
+	testutil.Await(d.t, "the console's "+route, func() bool {
+		res, err := http.Get(d.shell.withFreePorts("http://127.0.0.1:9998/api/v1/") + route)
+		if err != nil {
+			return false
+		}
+		defer res.Body.Close()
+		text, err := io.ReadAll(res.Body)
+		body = string(text)
+		return err == nil && res.StatusCode == http.StatusOK
+	})
+	return body
+}

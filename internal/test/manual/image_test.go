@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package manual
+
+import (
+	"fmt"
+	"net"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"paddock/internal/test/storetest"
+)
+
+// playInImage plays the remedies for containers on deploy/compose/compose.yaml. The tests in release call it in the
+// network of a private engine that has the image, so the containers have their usual ports.
+func playInImage(t *testing.T) {
+	for heading, play := range disasters {
+		if strings.Contains(casesOfPage(t, recoverPage)[heading], "docker compose") {
+			t.Run(heading, func(t *testing.T) { newImageDrill(t, recoverPage).run(heading, play) })
+		}
+	}
+	t.Run("All data must go back", func(t *testing.T) { goBackInImage(newImageDrill(t, recoverPage)) })
+	t.Run("A site is lost", func(t *testing.T) { loseSiteInImage(newImageDrill(t, recoverPage)) })
+	for heading, play := range complaints {
+		t.Run(heading, func(t *testing.T) { newImageDrill(t, applicationsPage).run(heading, play) })
+	}
+}
+
+// newImageDrill is like newDrill. Its store listens at the address by which containers reach their host.
+func newImageDrill(t *testing.T, page string) *drill {
+	d := &drill{t: t, shell: newShell(t, t.TempDir()), page: page, inImage: true,
+		hosts: []int{1, 2, 3}, values: map[string]string{}}
+	d.shell.printedPorts = true
+	listener, err := net.Listen("tcp", os.Getenv("PADDOCK_GATEWAY")+":0")
+	must(t, err)
+	store := httptest.NewUnstartedServer(new(storetest.Memory))
+	store.Listener.Close()
+	store.Listener = listener
+	store.Start()
+	t.Cleanup(store.Close)
+	must(t, d.shell.take(step{file: "store", text: strings.Join(storetest.Environ(store.URL), "\n")}, false))
+	d.shell.run("clone=" + d.shell.clone + "\n" + read(t, "internal/test/manual/testdata/image.sh"))
+	t.Cleanup(func() {
+		if t.Failed() {
+			d.shell.run("docker compose logs --tail 30")
+			t.Log(d.shell.output())
+		}
+		d.shell.run("docker compose down --volumes --timeout 0")
+	})
+	return d
+}
+
+func goBackInImage(d *drill) {
+	d.startHosts()
+	d.write()
+	d.nowIs("MOMENT")
+	d.write().lost = true
+	for _, host := range d.hosts {
+		d.shell.run(fmt.Sprintf("docker compose exec zoo%d paddock status", host))
+		if strings.Contains(d.shell.output(), "leader") {
+			d.do(fmt.Sprintf("zk%d$ paddock restore --from /conf/zoo.cfg --at MOMENT --admin localhost:8080\nrestored=…", host))
+			break
+		}
+	}
+	d.write()
+}
+
+func loseSiteInImage(d *drill) {
+	d.startHosts()
+	d.write()
+	d.hosts = []int{1}
+	d.do(`$ lose 2 3
+$ echo 'services: {zoo1: {environment: {ZOO_SERVERS: "server.1=zoo1:2888:3888;2181", ZOO_STANDALONE_ENABLED: "false"}}}' > more.yaml
+$ docker compose up -d zoo1
+zk1$ paddock container recover --gone 2,3
+recovered…`)
+	d.write()
+}

@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+# Takes the place of hosts.sh if a real engine has the image. The containers are those of
+# deploy/compose/compose.yaml, with the variables in the files "store" and "variables".
+
+# Without quick failover, a stall of the machine costs no leader.
+: > variables
+echo 'ZOO_CFG_EXTRA=quickFailover=false syncLimit=10 preAllocSize=0' > steady
+{
+  echo services:
+  for id in 1 2 3; do echo "  zoo$id: {env_file: [$PWD/store, $PWD/steady, $PWD/variables]}"; done
+} > more.yaml
+
+# docker compose is a program of its own here.
+docker() {
+  docker-compose --progress quiet -f "${clone:?}/deploy/compose/compose.yaml" -f more.yaml "${@:2}"
+}
+
+# lose HOST... kills these containers at once, and removes them with their data.
+lose() {
+  local host
+  docker compose kill "${@/#/zoo}"
+  docker compose rm --force --volumes "${@/#/zoo}"
+  for host; do command docker volume rm "paddock_data$host" "paddock_datalog$host"; done
+} > /dev/null
