@@ -44,7 +44,9 @@ func (b *Ballots) keepsPlace(era context.Context, sid int64, c *ballot) bool {
 		return true
 	}
 	holder, caller := old.call(sid), c.call(sid)
-	if caller.From == holder.From {
+	// A lost packet delays the token. The connected server would answer, and be refused as its own twin.
+	mayBeHolder := caller.From.Token == 0 && caller.Host == holder.Host
+	if caller.From == holder.From || mayBeHolder {
 		return false
 	}
 	patience, due := b.beginContest(p, caller.From.Token)
@@ -117,7 +119,8 @@ func (b *Ballots) outlasts(ctx context.Context, patience time.Duration, holder C
 	if b.ask(ctx, to.addrs, holder.From) == nil {
 		return true
 	}
-	if caller.Token != 0 && b.ask(ctx, to.addrs, caller) == nil {
+	// Apache's server cannot be asked. A host that it has replaced would otherwise keep it out for good.
+	if caller.Token == 0 || b.ask(ctx, to.addrs, caller) == nil {
 		return false
 	}
 	return <-atItsCall == nil

@@ -270,6 +270,39 @@ func TestMemberTakesItsPlaceInTime(t *testing.T) {
 	}
 }
 
+// The caller is Apache's server, or a paddock whose token is late.
+func TestCallerWithoutAToken(t *testing.T) {
+	const elsewhere = "127.0.0.30"
+	for name, c := range map[string]struct {
+		holderAt, callsFrom string
+		refused             bool
+	}{
+		"a clone":                       {hostOfLine(2), elsewhere, true},
+		"the member itself":             {hostOfLine(2), "127.0.0.1", false},
+		"the successor of another host": {"127.0.0.40", elsewhere, false},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			dir := membersAt(hostOfLine(1), hostOfLine(2))
+			judge := podAt(t, dir, 1, hostOfLine(1), 50, nil)
+			joins(t, podAt(t, dir, 2, c.holderAt, 60, nil), judge)
+			ours, theirs := net.Pipe()
+			defer theirs.Close()
+			call := newBallot(comesFrom{ours, c.callsFrom}, 9)
+			if refused := judge.keepsPlace(t.Context(), 2, call); refused != c.refused {
+				t.Errorf("refused: %t", refused)
+			}
+		})
+	}
+}
+
+// comesFrom is a connection from this ip.
+type comesFrom struct {
+	net.Conn
+	ip string
+}
+
+func (c comesFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
+
 func TestRequestOfAnEarlierPaddockHasNoAddress(t *testing.T) {
 	for request, want := range map[string]Caller{
 		"": {},
