@@ -78,6 +78,23 @@ func TestBackupOfOnlyTheNewestSnapshotAndLog(t *testing.T) {
 	}
 }
 
+// Apache's server was still writing snapshot.42 when it applied the transaction 0x43.
+func TestBackupWhoseLogsEndBeforeItsSnapshot(t *testing.T) {
+	for _, files := range [][]string{{"snapshot.42"}, {"snapshot.42", "log.1"}} {
+		whole, dir := copyOf(t, rolled), t.TempDir()+"/"
+		for _, name := range files {
+			must(t, os.Rename(whole+name, dir+name))
+		}
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.Moment{}, t.TempDir(), "", false)
+		if !strings.Contains(fmt.Sprint(err), "snapshot repair SOURCE --accept-loss") {
+			t.Fatalf("the refusal of %v names no way on: %v", files, err)
+		}
+		repaired := runTool(t, "snapshot repair", "accept-loss", dir).want("zxid", "0x43", "").output
+		_, err = backup.RestoreDir(t.Context(), &past.Files{DataDir: repaired}, past.Moment{}, t.TempDir(), "", false)
+		must(t, err)
+	}
+}
+
 func TestRefusalsOfChopAndRepair(t *testing.T) {
 	dir := copyOf(t, rolled)
 	runTool(t, "log chop", "at=0x5", dir+"log.f").want("last", "", "no such transaction")

@@ -82,7 +82,7 @@ const (
 // AdviceAcceptLoss says how to go on with files that lack transactions.
 const AdviceAcceptLoss = "give up the missing transactions, and the later writes that need them: " +
 	"run paddock snapshot repair SOURCE --accept-loss --output DIR, with the zoo.cfg or the backup as SOURCE, " +
-	"and then paddock restore --from DIR"
+	"move the server's version-2 directories away, and run paddock restore --from DIR --to ZOO.CFG"
 
 func missingHeader(path string) error {
 	return &CorruptError{File: path, What: "the header of the log is missing, and there are later logs", Hint: hintDamage}

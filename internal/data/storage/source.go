@@ -131,7 +131,7 @@ func (s *Source) loadDir(sink Sink, until proto.Zxid) (Recovered, error) {
 		r := &recovery{store: s.store, sink: sink, until: until}
 		err := r.readOnly()
 		if err == nil || i == attempts || !s.lostAny(r.plan) {
-			r.out.Skipped = slices.DeleteFunc(r.out.Skipped, func(f SkippedSnapshot) bool { return errors.Is(f.Err, errAhead) })
+			r.out.Skipped = slices.DeleteFunc(r.out.Skipped, func(f SkippedSnapshot) bool { return errors.Is(f.Err, ErrAhead) })
 			return r.out, err
 		}
 		sink.Reset()
@@ -180,7 +180,8 @@ func AdviceWithoutSnapshot(logs []File) string {
 	return " (the logs begin with the first transaction, so a server can write the snapshot: start one on them with snapshot.trust.empty=true)"
 }
 
-var errAhead = errors.New("the snapshot shows later transactions than the one asked for")
+// ErrAhead means that a snapshot was still being written at the transaction up to which it is loaded.
+var ErrAhead = errors.New("the snapshot shows later transactions than the one asked for")
 
 // untilSink refuses a snapshot that shows a transaction after until. A snapshot is fuzzy, so
 // its name does not tell.
@@ -204,7 +205,7 @@ func (s *untilSink) LoadNode(path, data []byte, aclKey int64, st *proto.StatPers
 
 func (s *untilSink) LoadDone(zxid proto.Zxid, digest *SnapDigest) error {
 	if max(zxid, s.shows) > s.until || digest != nil && digest.Zxid > s.until {
-		return errAhead
+		return ErrAhead
 	}
 	return s.Sink.LoadDone(zxid, digest)
 }

@@ -145,6 +145,13 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		files.Warnf("the tree differs from the digests in the logs, so acknowledged writes are lost")
 		s.flaw = nil
 	}
+	if files.AcceptLoss && s.shows() > s.From.LastZxid {
+		files.Warnf("no log has the transactions after %s, so the tree may have only a part of those up to %s",
+			s.From.LastZxid, s.shows())
+		s.Zxid = max(s.Zxid, s.shows()) // or a server would use the zxids of these znodes again
+		s.flaw = nil
+		err = nil
+	}
 	if err = cmp.Or(s.flaw, err); err == nil { // a new digest would hide the flaw
 		err = os.Mkdir(dir, 0o700)
 	}

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/memlimit"
+	"paddock/proto"
 )
 
 // state is the tree of a snapshot file, or of a directory's snapshot and logs.
@@ -20,6 +21,9 @@ type state struct {
 	hasLogs bool
 	flaw    error // why the tree is not to be trusted, though a server would start with it
 }
+
+// shows returns the last transaction of which the tree may have a part.
+func (s *state) shows() proto.Zxid { return max(s.From.ContentZxid, s.Tree.Shows()) }
 
 // load returns the tree at a moment. If a snapshot file is damaged, and salvage is set, it
 // returns both the part before the damage and an error.
@@ -57,7 +61,7 @@ func load(ctx context.Context, files *past.Files, at past.Moment, salvage bool) 
 	} else {
 		s.hasLogs = !src.IsFile()
 	}
-	switch shows, last := max(s.From.ContentZxid, s.Tree.Shows()), s.From.LastZxid; {
+	switch shows, last := s.shows(), s.From.LastZxid; {
 	case src.IsFile() && shows > last: // a fuzzy snapshot matches no digest without its log
 	case s.Differs != nil:
 		s.flaw = fmt.Errorf("%s: the tree differs from what its digest says %v", files, s.Differs)

@@ -74,6 +74,10 @@ func (l *listing) tree(p Point, last bool) (*State, error) {
 	progress.Or(l.Progress).Start("loading "+p.Zxid.String(), 0, "bytes")
 	defer progress.Or(l.Progress).Clear()
 	s, err := l.loadExact(p, last)
+	if last && errors.Is(err, storage.ErrAhead) {
+		return nil, fmt.Errorf("%w the end of the snapshot: it shows transactions after %s, which no log has "+
+			"(put the missing log back; if no other copy is left, %s)", ErrNotCovered, p.Zxid, storage.AdviceAcceptLoss)
+	}
 	if _, gap := errors.AsType[*storage.GapError](err); gap || errors.Is(err, storage.ErrNoSnapshot) {
 		err = fmt.Errorf("%w; but %w", l.notCovered(AtZxid(p.Zxid)), err)
 	}
