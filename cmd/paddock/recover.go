@@ -58,7 +58,8 @@ has one, or is no voter. The exit status is then 1.`,
 			if err != nil {
 				return err
 			}
-			result, err := recovery.Ask(cmd.Context(), container.Mailbox(setup), request, restore, timeout)
+			tell := func(why string) { printWarning("the recovery waits: " + why) }
+			result, err := recovery.Ask(cmd.Context(), container.Mailbox(setup), request, restore, timeout, tell)
 			if err != nil {
 				return err
 			}

@@ -3,14 +3,18 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
 )
@@ -48,6 +52,9 @@ survivors are a quorum. The exit status is then 1.`,
 				return &exitError{2, err}
 			}
 			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, vfs.OS, recovery.DialTCP)
+			if errors.Is(err, recovery.ErrRuns) {
+				return fmt.Errorf("%w%s", err, whatItKnows(cmd.Context(), cfg.ClientAddr))
+			}
 			if err != nil {
 				return err
 			}
@@ -58,4 +65,21 @@ survivors are a quorum. The exit status is then 1.`,
 	cmd.Flags().StringSliceVar(&goneItems, "gone", nil, "the `IDS` of the lost voters; ID=HOST:PORT:PORT gives an address that the files here lack")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "check and print where the data ends, and change nothing")
 	return cmd
+}
+
+// whatItKnows returns a line with the answer of the server that listens at addr, or "" if it gives none. The
+// operator is about to stop that server and to give up writes, though it may serve, or wait for something else.
+func whatItKnows(ctx context.Context, addr string) string {
+	if strings.HasPrefix(addr, ":") {
+		addr = "localhost" + addr
+	}
+	status, _ := words.Client{Timeout: 3 * time.Second}.StatusOf(ctx, addr)
+	switch status.State {
+	case words.Ready:
+		return "\nbut it serves as " + status.Mode + ", so its ensemble has a quorum: " +
+			"check with paddock status that a recovery is needed"
+	case words.NotReady:
+		return "\nthe server says: " + status.Reason
+	}
+	return ""
 }

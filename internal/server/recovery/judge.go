@@ -80,10 +80,12 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 		if mail.Backup {
 			data = "the backup. Later writes are given up"
 		}
+		if mail.Backup && h.LineageStatus.MayHaveData != 0 {
+			data += ". It would first wait, since " + mayHaveData(h.LineageStatus.MayHaveData)
+		}
 		return reply{plan, fmt.Sprintf("would go on with the voters %v in place of %v, and with %s", desired.List.Voters(), h.Membership.Voters(), data)}
 	case mail.Backup && h.LineageStatus.MayHaveData != 0:
-		why := fmt.Sprintf("server %d has not answered, and may have newer data than the backup. "+
-			"Start it, or take it out of ZOO_SERVERS", h.LineageStatus.MayHaveData)
+		why := mayHaveData(h.LineageStatus.MayHaveData)
 		if mail.Waits != why {
 			return reply{explain, why}
 		}
@@ -91,4 +93,9 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 		return reply{step: take}
 	}
 	return reply{}
+}
+
+func mayHaveData(sid int64) string {
+	return fmt.Sprintf("server %d has not answered, and may have newer data than the backup. "+
+		"Start it, or take it out of ZOO_SERVERS", sid)
 }

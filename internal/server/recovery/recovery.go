@@ -23,32 +23,49 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
-// pollEvery is how often both sides look at the mailbox.
-const pollEvery = 200 * time.Millisecond
+const (
+	// pollEvery is how often both sides look at the mailbox.
+	pollEvery = 200 * time.Millisecond
+	// waitLasts is longer than the restart and the election of a recovery for which all servers run.
+	waitLasts = 10 * time.Second
+)
 
 // Ask posts a request, and waits until the server has answered or the timeout has passed. It returns the text for
-// the operator. restore is that of datadir.Mailbox.Post.
-func Ask(ctx context.Context, box datadir.Mailbox, r datadir.Request, restore func(dataDir string) error, timeout time.Duration) (string, error) {
+// the operator. restore is that of datadir.Mailbox.Post. tell gets the server's reason for a wait that lasts.
+func Ask(ctx context.Context, box datadir.Mailbox, r datadir.Request, restore func(dataDir string) error,
+	timeout time.Duration, tell func(why string)) (string, error) {
 	if restore != nil { // the server may refuse, so it is asked before the backup is downloaded
 		trial := datadir.Request{Gone: r.Gone, DryRun: true}
 		noBackup := func(string) error { return nil }
-		if _, err := exchange(ctx, box, trial, noBackup, timeout); err != nil {
+		if _, err := exchange(ctx, box, trial, noBackup, timeout, tell); err != nil {
 			return "", err
 		}
 	}
-	return exchange(ctx, box, r, restore, timeout)
+	return exchange(ctx, box, r, restore, timeout, tell)
 }
 
-func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, restore func(dataDir string) error, timeout time.Duration) (string, error) {
+func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, restore func(dataDir string) error,
+	timeout time.Duration, tell func(why string)) (string, error) {
 	if err := box.Post(r, restore); err != nil {
 		return "", err
 	}
 	defer box.Withdraw()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	var told string
+	quietSince := time.Now()
 	answered := poll(ctx, func() bool {
 		box.Touch()
-		return !box.Read().Open
+		mail := box.Read()
+		switch {
+		case mail.Waits == "":
+			quietSince = time.Now()
+		case mail.Waits != told && time.Since(quietSince) >= waitLasts:
+			told = mail.Waits
+			quietSince = time.Now()
+			tell(told)
+		}
+		return !mail.Open
 	})
 	mail := box.Read()
 	if !answered && mail.Taken {

@@ -97,12 +97,16 @@ func TestJudge(t *testing.T) {
 		"a backup":               {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last = true, 0 }, take, ""},
 		"another has data":       {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.HasData = true, 0, 2 }, answer, "server 2 has. Run the command there"},
 		"another is silent":      {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = true, 0, 2 }, explain, "server 2 has not answered"},
-		"no data":                {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
-		"a search begins":        {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
-		"another history":        {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "another history: x"},
-		"newer data elsewhere":   {func(s *scene) { s.h.LineageStatus.LeftOut = 3 }, answer, "server 3 has newer data"},
-		"a voter may return":     {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},
-		"a dry run":              {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] in place of [1 2 3]"},
+		"a dry run would wait": {func(s *scene) {
+			s.mail.Backup, s.mail.DryRun = true, true
+			s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = 0, 2
+		}, plan, "first wait, since server 2 has not answered"},
+		"no data":              {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
+		"a search begins":      {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
+		"another history":      {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "another history: x"},
+		"newer data elsewhere": {func(s *scene) { s.h.LineageStatus.LeftOut = 3 }, answer, "server 3 has newer data"},
+		"a voter may return":   {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},
+		"a dry run":            {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] in place of [1 2 3]"},
 	} {
 		s := scene{datadir.Mail{Open: true, Awaited: true, Request: datadir.Request{Gone: []int64{3}}}, load(), health, true}
 		row.change(&s)
@@ -132,7 +136,7 @@ func TestRecoveryThroughTheMailbox(t *testing.T) {
 
 		result := make(chan string)
 		go func() {
-			text, err := Ask(t.Context(), box, request, nil, time.Hour)
+			text, err := Ask(t.Context(), box, request, nil, time.Hour, func(why string) { t.Error(why) })
 			result <- fmt.Sprint(text, err)
 		}()
 		began := time.Now()
@@ -185,7 +189,7 @@ func TestRefusalsOfARunningServer(t *testing.T) {
 			if row.backup {
 				download = func(string) error { return errors.New("the backup is downloaded") }
 			}
-			text, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}, DryRun: !row.backup}, download, time.Minute)
+			text, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}, DryRun: !row.backup}, download, time.Minute, nil)
 			if got := fmt.Sprint(text, err); !strings.Contains(got, row.want) {
 				t.Errorf("%s: got %q, want %q", name, got, row.want)
 			}
@@ -204,7 +208,12 @@ func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
 			h.Reason = &ensemble.Reason{Cause: "the voters [2] may have newer data"}
 			Serve(t.Context(), box, cfg, health, nobody)
 		}()
-		_, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}}, nil, time.Minute)
+		var told []string
+		tell := func(why string) { told = append(told, why) }
+		_, err := Ask(t.Context(), box, datadir.Request{Gone: []int64{3}}, nil, time.Minute, tell)
+		if len(told) != 1 || told[0] != "the voters [2] may have newer data" {
+			t.Errorf("during the wait the operator was told %q", told)
+		}
 		if want := "after 1m0s, and this server goes on waiting: the voters [2]"; !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}

@@ -101,11 +101,14 @@ func checkList(cfg *config.Config, gone Gone) error {
 	return nil
 }
 
+// ErrRuns is wrapped by the error of Stopped for a server that answers.
+var ErrRuns = errors.New("this server runs")
+
 // claim keeps servers off the directory until unlock is called.
 func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unlock func(), err error) {
 	self, _ := listOf(cfg).Member(cfg.Ensemble.ServerID)
 	if address := answersAt(ctx, dial, self); address != "" { // Apache's server takes no lock
-		return nil, fmt.Errorf("this server runs, and answers at %s. Stop it first", address)
+		return nil, fmt.Errorf("%w, and answers at %s. Stop it first", ErrRuns, address)
 	}
 	lockFile := filepath.Join(cfg.DataDir, dirlock.Name)
 	_, err = os.Stat(lockFile)
