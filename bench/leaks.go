@@ -206,6 +206,9 @@ func (l *leaker) keepSessionDuring(work func() error) error {
 func (l *leaker) send(requests buffer, n int) (refused int, err error) {
 	frame, err := l.exchange(requests)
 	for ; err == nil; frame, err = l.receive() {
+		if getInt(frame) < 0 { // a server that makes a client wait may answer a ping that it expects behind the request
+			continue
+		}
 		switch err := replyError(frame); err {
 		case nil, errNoNode, errNodeExists:
 		case errQuotaExceeded:
