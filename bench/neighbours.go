@@ -34,7 +34,8 @@ func leakRequests(name string) neighbour {
 	}
 }
 
-// leakConnections opens clients and closes none. They come from an address of their own, since a server tells hosts apart.
+// leakConnections opens clients and closes none. They come from an address of their own, since a server
+// tells hosts apart.
 func leakConnections(s *system, leader *server, d time.Duration, most *peakBytes) (t tally, err error) {
 	const pingEvery = sessionTimeout / 3
 	dialer := &net.Dialer{Timeout: patience, LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}

@@ -22,7 +22,8 @@ type steadyTrial struct {
 	duration time.Duration
 }
 
-var steadyColumns = []string{"steady, % of the limit", "accepted", "refused", "replaced", "locks", "slowest lock, s", "most memory, MiB"}
+var steadyColumns = []string{"steady, % of the limit", "accepted", "refused", "replaced", "locks",
+	"slowest lock, s", "most memory, MiB"}
 
 func steadyMain(args []string) error {
 	var t steadyTrial

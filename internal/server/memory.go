@@ -152,7 +152,8 @@ func (m *memoryMonitor) report() {
 func (m *memoryMonitor) advice(policy datalimit.Policy, used int64) string {
 	if warnsEarly(policy) && used < datalimit.Warning(policy.Limit) {
 		return fmt.Sprintf("the server nears the %d MiB of %s, which limit nothing: "+
-			"delete what has leaked, or set memory.dataLimit to what the data may take", m.planned.Bytes>>20, m.planned.Source)
+			"delete what has leaked, or set memory.dataLimit to what the data may take",
+			m.planned.Bytes>>20, m.planned.Source)
 	}
 	return "delete what has leaked, or raise memory.dataLimit and the server's memory"
 }
@@ -190,7 +191,8 @@ func (m *memoryMonitor) watchers() string {
 	for _, w := range watchers[:min(len(watchers), namedHolders)] {
 		c := w.Client
 		id := proto.SessionID(c.Session().ID())
-		list = append(list, fmt.Sprintf("%s at %s (%d watches, %s)", id, c.Peer, c.Watches().Len(), describeHeld(w.Held)))
+		held := describeHeld(w.Held)
+		list = append(list, fmt.Sprintf("%s at %s (%d watches, %s)", id, c.Peer, c.Watches().Len(), held))
 	}
 	return strings.Join(list, ", ")
 }

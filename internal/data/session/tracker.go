@@ -61,7 +61,8 @@ const nowhere = math.MinInt64
 // NewTracker returns a Tracker without sessions. tickMs is the server's
 // tickTime in milliseconds.
 func NewTracker(tickMs int64) *Tracker {
-	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{}, byHost: map[string]*Host{}}
+	return &Tracker{tick: max(tickMs, 1), byID: map[int64]*Session{}, buckets: map[int64]*Session{},
+		byHost: map[string]*Host{}}
 }
 
 // end is the end of the tick in which ms lies.

@@ -30,7 +30,8 @@ const (
 
 // Rank orders holders by their growth, and then by their size.
 func (h Holder) Rank(other Holder) int {
-	return cmp.Or(cmp.Compare(other.Grown, h.Grown), cmp.Compare(other.Percent, h.Percent), cmp.Compare(other.Bytes, h.Bytes))
+	return cmp.Or(cmp.Compare(other.Grown, h.Grown), cmp.Compare(other.Percent, h.Percent),
+		cmp.Compare(other.Bytes, h.Bytes))
 }
 
 // String names the holder for a person.

@@ -95,7 +95,7 @@ func (m *Memory) current() (datalimit.Policy, datalimit.Use) {
 	return policy, use
 }
 
-// alarmIfShort is current for a caller that has made the tree grow.
+// alarmIfShort lets the monitor know at once of a shortage that writes have caused.
 func (m *Memory) alarmIfShort() { m.current() }
 
 // MayWatch reports whether w may set a watch on the path. A path that it watches already adds nothing.

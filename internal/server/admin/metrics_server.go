@@ -79,7 +79,8 @@ func (a *Admin) memoryMetrics() []Metric {
 		gauge("paddock_data_warning_bytes", account.Policy().WarnFrom,
 			"0.8 of that limit, or [less under `-Xmx` or a pod's request](../operate/sizing.md#the-servers-memory)"),
 		gauge("paddock_memory_bytes", a.src.Memory(), "memory of the container, or else of the machine; 0 is unknown"),
-		gauges("paddock_refused_total", "why", account.Refusals(), "writes, watches, sessions and connections that the data limit has refused").
+		gauges("paddock_refused_total", "why", account.Refusals(),
+			"writes, watches, sessions and connections that the data limit has refused").
 			as(Counter).alertIf("it grows"),
 	}
 }

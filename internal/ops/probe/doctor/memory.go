@@ -86,7 +86,8 @@ func (e *exam) checkMemory(s *server) {
 		level, effect := m.effect(s.role())
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s%s",
 			mebibytes(used), 100*used/m.limit, effect, s.mostGrown()).
-			advise("paddock top and the server's log name what has grown. Delete what has leaked, or raise memory.dataLimit and the memory.")
+			advise("paddock top and the server's log name what has grown. " +
+				"Delete what has leaked, or raise memory.dataLimit and the memory.")
 	case m.warnFrom > 0 && used >= m.warnFrom:
 		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, ZOO_HEAP_SIZE or the pod's request, "+
 			"which limit nothing%s", mebibytes(used), s.mostGrown()).
