@@ -123,11 +123,14 @@ type bindError struct{ why error }
 func (e *bindError) Error() string   { return e.why.Error() }
 func (e *bindError) Unwrap() []error { return []error{ErrElectionPort, e.why} }
 
+// bindLasts is the time after which the wait for the port is an error. A starting server answers no command yet.
+const bindLasts = 10 * time.Second
+
 // bind opens the port, in up to BindRetry attempts. It first waits for its own name, which
 // a container often gets only after its start.
 func (b *Ballots) bind(ctx context.Context, own []quorum.Addr) error {
 	const name = "election port"
-	began, warned := time.Now(), false
+	began, warned, lasted := time.Now(), false, false
 	for try := 0; ; {
 		lns, err := b.listenAll(name, b.listenAddrs(own, electionPort))
 		if len(lns) > 0 {
@@ -143,6 +146,11 @@ func (b *Ballots) bind(ctx context.Context, own []quorum.Addr) error {
 			return &bindError{fmt.Errorf("%d attempts to listen failed: %w", try, err)}
 		} else {
 			b.opt.Logger.Warn("the election port could not be opened", "err", err, "attempt", try, "again_in", b.opt.BindDelay)
+		}
+		if !lasted && time.Since(began) >= bindLasts {
+			lasted = true
+			b.opt.Logger.Error("this server does not serve: its election port cannot be opened. "+
+				"Check its server line, that the name there resolves, and that the port is free", "err", err)
 		}
 		if !duration.Sleep(ctx, b.opt.BindDelay) {
 			return fmt.Errorf("%w; the last attempt: %w", ctx.Err(), err)

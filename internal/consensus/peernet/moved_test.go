@@ -198,6 +198,22 @@ func TestDialFollowsAName(t *testing.T) {
 	})
 }
 
+func TestLongWaitForTheOwnNameIsAnError(t *testing.T) {
+	for wait, want := range map[time.Duration]int{5 * time.Second: 0, time.Minute: 1} {
+		inBubble(t, wait.String(), func(t *testing.T) {
+			said, log := newLogged()
+			opt := BallotOptions{Sid: 1, Own: []quorum.Addr{{Host: "zk1", ElectionPort: 3888}}}
+			opt.Logger = log
+			opt.Listen = func(string) (net.Listener, error) { return nil, &net.DNSError{IsTimeout: true} }
+			ctx, cancel := context.WithTimeout(t.Context(), wait)
+			defer cancel()
+			if _, err := OpenBallots(ctx, opt); err == nil || strings.Count(said.String(), "level=ERROR") != want {
+				t.Errorf("%v, and want %d errors in:\n%s", err, want, said)
+			}
+		})
+	}
+}
+
 // inBothOrders runs a test in which the member with two servers has the lower id, and one in which it has the higher.
 // The line of server N has the address 127.0.0.N.
 func inBothOrders(t *testing.T, name string, test func(t *testing.T, dir *directory, doubled, other int64)) {
