@@ -121,7 +121,13 @@ func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Lo
 		return server.Options{}, err
 	}
 	c.recordServed(cfg)
+	besideFiles := ""
+	if decision.Case == datadir.AwaitsBesideFiles {
+		besideFiles = decision.Problem + ". " + decision.Remedy
+		log.Warn(besideFiles)
+	}
 	return server.Options{
+		BesideFiles:      besideFiles,
 		ForceNewEnsemble: c.recovering,
 		BeginsWithBackup: c.first != nil,
 		DataIsTemporary:  c.setup.IsTemporary(cfg.DataDir),

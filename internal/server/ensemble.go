@@ -122,11 +122,13 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 		opt.State.Managed = &zab.Managed{
 			DesiredMembers: *e.DesiredMembers, MayBootstrap: start.MayBootstrap(), BeginsWithBackup: opts.BeginsWithBackup,
 			ForceNewEnsemble: opts.ForceNewEnsemble || opt.State.Lineage.Recovering(), NoDowngradeGuard: e.NoDowngradeGuard,
-			DataIsTemporary: opts.DataIsTemporary,
+			DataIsTemporary: opts.DataIsTemporary, BesideFiles: opts.BesideFiles,
 		}
 		return err
 	}
-	if start.Action == datadir.Wait {
+	if start.Action == datadir.Wait && opts.BesideFiles != "" {
+		opt.EmptyWait = opts.BesideFiles
+	} else if start.Action == datadir.Wait {
 		opt.Logger.Warn(start.Problem+". "+start.Remedy, "file", start.File)
 		opt.EmptyWait = fmt.Sprintf("%s. %s. The file's name is %s, and it lies beside the log's version-2",
 			start.Problem, start.Remedy, filepath.Base(start.File))

@@ -58,6 +58,9 @@ type Options struct {
 	// BeginsWithBackup keeps managed members from beginning with an empty tree. Health tells when to restore the backup.
 	BeginsWithBackup bool
 
+	// BesideFiles is the reason and the remedy of a member that waits in the case datadir.AwaitsBesideFiles.
+	BesideFiles string
+
 	// CounterMax is the largest zxid counter in an epoch. Tests lower it; 0 means the protocol's
 	// limit.
 	CounterMax uint32

@@ -16,6 +16,7 @@ type census struct {
 	seeds     []int64 // voters with a backup, or with a single server's data
 	observers []int64 // have data and no vote; counted only if no voter has data
 	others    []int64 // voters without data that have other voters than this server
+	beside    []int64 // voters without data whose volumes have files that they do not serve
 
 	best   quorum.Position // of the voters
 	forced bool            // the operator has told a voter with served data to go on
@@ -35,6 +36,9 @@ func (m *Members) census(committed *quorum.Config, voters []int64) census {
 		if r.status.Zxid <= 0 {
 			if r.voters != nil && !slices.Equal(r.voters, committed.Voters()) {
 				c.others = append(c.others, id)
+			}
+			if r.status.BesideFiles {
+				c.beside = append(c.beside, id)
 			}
 			continue
 		}
@@ -89,6 +93,10 @@ func (m *Members) Bootstrap(committed *quorum.Config, voters []int64) (why strin
 	case len(c.observers) > 0:
 		return fmt.Sprintf("only the servers %v have data, and they have no vote. If the voters' data is lost for good, make one "+
 			"of them a participant in all lists, and run \"paddock container recover\" there", c.observers)
+	case m.opt.BesideFiles != "":
+		return m.opt.BesideFiles
+	case len(c.beside) > 0:
+		return fmt.Sprintf("no voter has data, but the servers %v have found ZooKeeper's files on their volumes. Their logs say what to set", c.beside)
 	case m.bootstrappedBefore():
 		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
 			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, install anew: " +

@@ -22,6 +22,10 @@ type Options struct {
 	ForceNewEnsemble bool // the operator says that the ensemble goes on with the data that is left
 	BeginsWithBackup bool // where an ensemble would begin without data, it waits for this server's backup
 
+	// BesideFiles is the reason and the remedy if MayBootstrap is false because the volumes have files that the
+	// server does not serve. The usual advice, to remove the volumes, would delete those.
+	BesideFiles string
+
 	// DataIsTemporary says that the data ends with its container, and that an ensemble which loses
 	// all of it begins empty. Going on with the data that is left loses less, so it needs no operator.
 	DataIsTemporary bool
@@ -50,6 +54,7 @@ type BootstrapStatus struct {
 	ForceNewEnsemble bool       `json:"survivor,omitempty"`
 	Bootstrapped     bool       `json:"founded,omitempty"` // the sender knows of an earlier ensemble
 	BeginsWithBackup bool       `json:"restores,omitempty"`
+	BesideFiles      bool       `json:"besideFiles,omitempty"`
 }
 
 func (s BootstrapStatus) position() quorum.Position {
@@ -136,6 +141,7 @@ func (m *Members) StatusFor(sid int64, own Data) *BootstrapStatus {
 	if own.Zxid < 0 {
 		s.Asks = m.asks
 		s.BeginsWithBackup = m.opt.BeginsWithBackup
+		s.BesideFiles = m.opt.BesideFiles != ""
 	}
 	return s
 }

@@ -63,6 +63,8 @@ func TestBootstrap(t *testing.T) {
 		{name: "a message of an earlier day", others: map[int64]Message{1: empty, 2: {Status: &BootstrapStatus{}, Looks: true}}, why: "[2] may have data"},
 		{name: "one has another list", others: map[int64]Message{1: longerList, 2: empty}, why: "[1] have other voters"},
 		{name: "a later installation", others: map[int64]Message{1: empty, 2: empty}, later: true, why: "not the first installation"},
+		{name: "another has found files", why: "the servers [2] have found",
+			others: map[int64]Message{1: empty, 2: says(BootstrapStatus{Bootstrapped: true, BesideFiles: true})}},
 		{name: "another has the record", others: map[int64]Message{1: empty, 2: says(BootstrapStatus{Bootstrapped: true})}, why: "not the first installation"},
 		{name: "one has data", others: map[int64]Message{1: served, 2: empty}, why: "only the servers [1] have data"},
 		{name: "a backup", others: map[int64]Message{1: backup, 2: empty}, later: true, floor: 9 << 32},

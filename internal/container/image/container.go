@@ -155,7 +155,7 @@ func write(file, text string, perm fs.FileMode) error {
 	}
 	err = fmt.Errorf("user %d cannot write %s: %w", os.Getuid(), file, err)
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf(`%w; run "chown -R %d DIRECTORY" on the host, or give the container the directory's user, as with "user: root"`, err, os.Getuid())
+		return adviseUser(err, filepath.Dir(file))
 	}
 	return err
 }

@@ -120,9 +120,12 @@ func (s *Setup) Prepare() (string, error) {
 }
 
 // Check returns an error if the server of cfg, which is loaded from Prepare's file, would be more open than
-// it is meant to be. Otherwise it obeys ZOO_ACCEPT_LOSS.
+// it is meant to be, or could not write its files. Otherwise it obeys ZOO_ACCEPT_LOSS.
 func (s *Setup) Check(cfg *config.Config) error {
 	err := s.checkKeys(cfg)
+	if err == nil {
+		err = s.checkWritable(cfg)
+	}
 	if err == nil {
 		err = s.acceptLoss(cfg)
 	}

@@ -148,36 +148,27 @@ func TestVolumes(t *testing.T) {
 		t.Skip("the places are those of Linux")
 	}
 	const bitnami, confluent = "/bitnami/zookeeper/data", "/var/lib/zookeeper/data"
-	for name, tc := range map[string]struct{ env, mounts, snapshots, logs, myid, cfg, want string }{
-		"a new container":       {mounts: "/data /datalog", want: "/data /datalog"},
-		"bitnami's data":        {snapshots: bitnami, logs: bitnami, want: bitnami + " " + bitnami},
-		"with logs apart":       {snapshots: bitnami, logs: "/bitnami/zookeeper/dataLog", want: bitnami + " /bitnami/zookeeper/dataLog"},
-		"its empty volume":      {mounts: "/data /datalog /bitnami", want: bitnami + " " + bitnami},
-		"beside our data":       {mounts: "/bitnami", snapshots: "/data", logs: "/datalog", want: "/data /datalog"},
-		"its volume at /data":   {snapshots: "/data/data", logs: "/data/data", want: "/data/data /data/data"},
-		"Confluent's data":      {snapshots: confluent, logs: "/var/lib/zookeeper/log", want: confluent + " /var/lib/zookeeper/log"},
-		"its empty volumes":     {mounts: confluent + " /var/lib/zookeeper/log", want: confluent + " /var/lib/zookeeper/log"},
-		"no volume for logs":    {mounts: confluent, want: confluent + " " + confluent},
-		"logs in /datalog":      {env: "ZOO_DATA_DIR=" + bitnami, snapshots: bitnami, logs: "/datalog", want: bitnami + " /datalog"},
-		"one of two is chosen":  {env: "ZOO_DATA_DIR=/data", snapshots: "/data " + bitnami, logs: "/datalog " + bitnami, want: "/data /datalog"},
-		"outside a container":   {env: "ZOO_DATA_DIR=/home/d", snapshots: "/var/lib/zookeeper", logs: "/datalog", want: "/home/d /datalog"},
-		"a hidden directory":    {snapshots: "/data/.paddock.recover", want: "/data /datalog"},
-		"two trees":             {snapshots: "/data " + bitnami, want: "/data and " + bitnami + " each have data"},
-		"the empty one named":   {env: "ZOO_DATA_DIR=/data", snapshots: confluent, want: "set ZOO_DATA_DIR=" + confluent},
-		"another path named":    {env: "ZOO_DATA_DIR=/zk", mounts: "/bitnami", snapshots: bitnami, want: "set ZOO_DATA_DIR=" + bitnami},
-		"named in a file":       {cfg: "dataDir=/data", snapshots: bitnami, want: "set dataDir=" + bitnami},
-		"too deep":              {snapshots: "/data/zookeeper/data", want: "set ZOO_DATA_DIR=/data/zookeeper/data"},
-		"too high":              {mounts: "/var/lib/zookeeper", snapshots: "/var/lib/zookeeper", want: "set ZOO_DATA_DIR=/var/lib/zookeeper,"},
-		"/bitnami a level down": {mounts: "/bitnami/zookeeper", snapshots: "/bitnami/zookeeper/zookeeper/data", want: "set ZOO_DATA_DIR=/bitnami/zookeeper/zookeeper/data,"},
-		"a level up":            {mounts: "/bitnami", snapshots: "/bitnami/data", want: "set ZOO_DATA_DIR=/bitnami/data,"},
-		"with an id":            {mounts: "/bitnami", snapshots: "/bitnami/data", myid: bitnami, want: "set ZOO_DATA_DIR=/bitnami/data,"},
-		"beside its programs":   {snapshots: "/opt/bitnami/zookeeper/data", want: "set ZOO_DATA_DIR=/opt/bitnami/zookeeper/data,"},
-		"data below /datalog":   {snapshots: "/datalog/data", logs: "/datalog/data", want: "set ZOO_DATA_DIR=/datalog/data,"},
-		"data at /datalog":      {snapshots: "/datalog", logs: "/datalog", want: "set ZOO_DATA_DIR=/datalog,"},
-		"logs too deep":         {snapshots: "/data", logs: "/datalog/log", myid: "/data", want: "set ZOO_DATA_LOG_DIR=/datalog/log,"},
-		"a backup for later":    {snapshots: "/datalog/backup /data/backup", logs: "/datalog/backup", myid: "/data", want: "/data /datalog"},
-		"logs with the data":    {env: "ZOO_DATA_DIR=/zk", snapshots: "/zk", logs: "/zk", want: "set ZOO_DATA_LOG_DIR=/zk"},
-		"logs left behind":      {env: "ZOO_DATA_LOG_DIR=/data", snapshots: "/data", logs: "/datalog", want: "set ZOO_DATA_LOG_DIR=/datalog"},
+	for name, tc := range map[string]struct{ env, mounts, snapshots, logs, cfg, want string }{
+		"a new container":      {mounts: "/data /datalog", want: "/data /datalog"},
+		"bitnami's data":       {snapshots: bitnami, logs: bitnami, want: bitnami + " " + bitnami},
+		"with logs apart":      {snapshots: bitnami, logs: "/bitnami/zookeeper/dataLog", want: bitnami + " /bitnami/zookeeper/dataLog"},
+		"its empty volume":     {mounts: "/data /datalog /bitnami", want: bitnami + " " + bitnami},
+		"beside our data":      {mounts: "/bitnami", snapshots: "/data", logs: "/datalog", want: "/data /datalog"},
+		"its volume at /data":  {snapshots: "/data/data", logs: "/data/data", want: "/data/data /data/data"},
+		"Confluent's data":     {snapshots: confluent, logs: "/var/lib/zookeeper/log", want: confluent + " /var/lib/zookeeper/log"},
+		"its empty volumes":    {mounts: confluent + " /var/lib/zookeeper/log", want: confluent + " /var/lib/zookeeper/log"},
+		"no volume for logs":   {mounts: confluent, want: confluent + " " + confluent},
+		"logs in /datalog":     {env: "ZOO_DATA_DIR=" + bitnami, snapshots: bitnami, logs: "/datalog", want: bitnami + " /datalog"},
+		"one of two is chosen": {env: "ZOO_DATA_DIR=/data", snapshots: "/data " + bitnami, logs: "/datalog " + bitnami, want: "/data /datalog"},
+		"outside a container":  {env: "ZOO_DATA_DIR=/home/d", snapshots: "/var/lib/zookeeper", logs: "/datalog", want: "/home/d /datalog"},
+		"a hidden directory":   {snapshots: "/data/.paddock.recover", want: "/data /datalog"},
+		"two trees":            {snapshots: "/data " + bitnami, want: "/data and " + bitnami + " each have data"},
+		"the empty one named":  {env: "ZOO_DATA_DIR=/data", snapshots: confluent, want: "set ZOO_DATA_DIR=" + confluent},
+		"another path named":   {env: "ZOO_DATA_DIR=/zk", mounts: "/bitnami", snapshots: bitnami, want: "set ZOO_DATA_DIR=" + bitnami},
+		"named in a file":      {cfg: "dataDir=/data", snapshots: bitnami, want: "set dataDir=" + bitnami},
+		"data at /datalog":     {snapshots: "/datalog", logs: "/datalog", want: "set ZOO_DATA_DIR=/datalog,"},
+		"logs with the data":   {env: "ZOO_DATA_DIR=/zk", snapshots: "/zk", logs: "/zk", want: "/zk /zk"},
+		"logs left behind":     {env: "ZOO_DATA_LOG_DIR=/data", snapshots: "/data", logs: "/datalog", want: "set ZOO_DATA_LOG_DIR=/datalog"},
 	} {
 		root, table := t.TempDir(), ""
 		for _, dir := range strings.Fields(tc.mounts) {
@@ -188,9 +179,6 @@ func TestVolumes(t *testing.T) {
 			for _, dir := range strings.Fields(dirs) {
 				put(t, root+dir+"/version-2/"+file, "")
 			}
-		}
-		if tc.myid != "" {
-			put(t, root+tc.myid+"/myid", "1")
 		}
 		environ := append(strings.Fields(tc.env), "ZOO_CONF_DIR="+root)
 		if tc.cfg != "" {

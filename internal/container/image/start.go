@@ -95,24 +95,32 @@ func Existing(env func(string) string, file string) *Setup {
 	if env == nil || !config.SameFile(ConfigFile(env), file) {
 		return nil
 	}
-	s := &Setup{vars: map[string]string{}}
-	for _, name := range []string{"ZOO_CONF_DIR", "ZOO_FOUNDED_CONFIGMAP", "KUBERNETES_SERVICE_HOST"} {
+	s := &Setup{vars: map[string]string{}, given: map[string]source{}}
+	for _, name := range []string{"ZOO_CONF_DIR", "ZOO_CFG_EXTRA", "ZOO_FOUNDED_CONFIGMAP", "KUBERNETES_SERVICE_HOST", RestoreFrom} {
 		s.vars[name] = env(name)
+	}
+	for _, setting := range settings {
+		s.given[setting.key] = source{env(setting.variable), setting.variable}
 	}
 	return s
 }
 
 // Examine returns the facts that the container's next start would find. It changes nothing, and does not ask Kubernetes.
 func (s *Setup) Examine(cfg *config.Config) datadir.Container {
-	container := s.inspect(cfg).Container
-	container.OtherSnapshots, container.OtherLogs = s.findOthers(filepath.Clean(cfg.DataDir), filepath.Clean(cfg.DataLogDir))
-	return container
+	facts := s.inspect(cfg)
+	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(cfg.DataDir, cfg.DataLogDir)
+	s.findStrays(&facts)
+	return facts.Container
 }
 
 // AwaitFacts returns the facts for the decision of a start. If the server of cfg could help to begin an ensemble,
 // AwaitFacts first makes sure that this could be recorded. A pod's rights may come after the pod, so it tries until ctx ends.
 func (s *Setup) AwaitFacts(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Facts {
 	facts := s.inspect(cfg)
+	if unfinished := s.findStrays(&facts); len(unfinished) > 0 {
+		log.Warn("the search for ZooKeeper's files has left out parts of volumes that are too large, too slow or closed to this user. "+
+			"If the server's data is there, set ZOO_DATA_DIR", "volumes", unfinished)
+	}
 	hasRecord := facts.Container.Bootstrapped || facts.Container.Served != ""
 	mayBootstrap := cfg.Distributed() && cfg.Ensemble.MayBootstrap && !hasRecord
 	if !mayBootstrap || facts.HasWrites() || facts.LacksLogs() { // a start with data never depends on the API server

@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
@@ -50,8 +48,16 @@ func (s *Setup) findVolumes() error {
 		}
 		s.vars["ZOO_DATA_DIR"] = data
 	}
-	l, ok := layoutOf(s.vars["ZOO_DATA_DIR"])
-	if !ok || l.data == defaultDataDir || s.vars["ZOO_DATA_LOG_DIR"] != "" {
+	data := s.vars["ZOO_DATA_DIR"]
+	l, known := layoutOf(data)
+	if l.data == defaultDataDir || s.vars["ZOO_DATA_LOG_DIR"] != "" {
+		return nil
+	}
+	if !known {
+		// Most servers keep their logs with the snapshots, so one variable is enough for their volumes.
+		if s.hasLogs(data) && !s.hasLogs(defaultLogDir) {
+			s.vars["ZOO_DATA_LOG_DIR"] = data
+		}
 		return nil
 	}
 	// Logs stay where they are. New ones go to a volume.
@@ -107,49 +113,43 @@ func (s *Setup) ownKeys() map[string]string {
 	return keys
 }
 
-// usualName matches the paths at which the images have their files within a volume.
-var usualName = regexp.MustCompile(`^(/zookeeper)?(/(data|log|data[lL]og))?$`)
-
-// findOthers looks for snapshots and logs in the places that could be meant instead of data and logs.
-func (s *Setup) findOthers(data, logs string) (otherSnapshots, otherLogs datadir.Elsewhere) {
+// findOthers looks for snapshots and logs at the paths of the images. No setting dismisses the files there.
+func (s *Setup) findOthers(dataDir, logDir string) (otherSnapshots, otherLogs datadir.Elsewhere) {
+	data, logs := dirSettings(dataDir, logDir)
 	// The command also runs outside containers, where those places belong to other servers.
-	var dataDirs, logDirs, volumes []string
-	_, usual := layoutOf(data)
+	var dataDirs, logDirs []string
+	_, usual := layoutOf(data.dir)
 	for _, l := range layouts {
 		if usual || s.mounted(l.volumes...) {
-			dataDirs, logDirs = append(dataDirs, l.data, filepath.Dir(l.data)), append(logDirs, l.logs...)
-			volumes = append(volumes, l.volumes...)
+			dataDirs, logDirs = append(dataDirs, l.data), append(logDirs, l.logs...)
 		}
 	}
-	if usual {
-		volumes = append(volumes, filepath.Dir(bitnamiConf))
-	}
-	// A volume may be mounted a level too high or too low, or in the place of another.
-	near := slices.Clone(volumes)
-	first := !s.exists(datadir.MyIDPath(data))
-	for _, volume := range append(volumes, data, logs) {
-		for _, dir := range s.below(volume, 2) {
-			if first || usualName.MatchString(filepath.ToSlash(dir[len(volume):])) { // later, a backup may be put there
-				near = append(near, dir)
-			}
-		}
-	}
-	dataDirs = append(dataDirs, near...)
-	logDirs = append(logDirs, data)
-	logDirs = append(logDirs, slices.DeleteFunc(near, s.hasSnapshots)...) // logs beside snapshots are another tree's
-
-	own := s.ownKeys()
-	firstOf := func(dirs []string, has func(string) bool, variable, key string) datadir.Elsewhere {
+	firstOf := func(dirs []string, has func(string) bool, setting dirSetting) datadir.Elsewhere {
 		i := slices.IndexFunc(dirs, has)
-		switch {
-		case i < 0:
+		if i < 0 {
 			return datadir.Elsewhere{}
-		case own[key] != "":
-			return datadir.Elsewhere{Dir: dirs[i], Setting: key}
 		}
-		return datadir.Elsewhere{Dir: dirs[i], Setting: variable}
+		return s.elsewhere(dirs[i], setting)
 	}
-	return firstOf(dataDirs, s.hasSnapshots, "ZOO_DATA_DIR", "dataDir"), firstOf(logDirs, s.hasLogs, "ZOO_DATA_LOG_DIR", "dataLogDir")
+	// Somebody has chosen the logs of a young server of ZooKeeper 3.4. The server refuses them if they need a snapshot.
+	if !isImagePath(data.dir) && s.hasLogs(data.dir) {
+		dataDirs = nil
+	}
+	return firstOf(append(dataDirs, logs.dir), s.hasSnapshots, data), firstOf(append(logDirs, data.dir), s.hasLogs, logs)
+}
+
+// elsewhere returns dir with the key or the variable that could name it.
+func (s *Setup) elsewhere(dir string, setting dirSetting) datadir.Elsewhere {
+	if s.ownKeys()[setting.key] != "" {
+		return datadir.Elsewhere{Dir: dir, Setting: setting.key}
+	}
+	return datadir.Elsewhere{Dir: dir, Setting: setting.variable}
+}
+
+// isImagePath reports whether an image keeps its snapshots or its logs in dir.
+func isImagePath(dir string) bool {
+	dir = filepath.ToSlash(dir)
+	return slices.ContainsFunc(layouts, func(l layout) bool { return l.data == dir || slices.Contains(l.logs, dir) })
 }
 
 func layoutOf(data string) (layout, bool) {
@@ -176,15 +176,3 @@ func (s *Setup) hasSnapshots(dir string) bool {
 }
 
 func (s *Setup) hasLogs(dir string) bool { return len(datadir.InspectPlace(s.disk(), dir).Logs) > 0 }
-
-// below returns the directories below dir, without the hidden ones.
-func (s *Setup) below(dir string, depth int) (dirs []string) {
-	files, _ := os.ReadDir(s.root + dir) // the server reports a directory that it cannot read
-	for _, f := range files {
-		if depth > 0 && f.IsDir() && !strings.HasPrefix(f.Name(), ".") {
-			sub := filepath.Join(dir, f.Name())
-			dirs = append(append(dirs, sub), s.below(sub, depth-1)...)
-		}
-	}
-	return dirs
-}

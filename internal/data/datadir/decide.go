@@ -10,6 +10,9 @@ package datadir
 func Decide(f Facts, c Config) Decision {
 	in := inputs{f, c}
 	d := in.judge()
+	if d.Action == Wait && in.besideStrayFiles() {
+		d = in.awaitsBesideFiles()
+	}
 	d.BootstrapAllowed = in.bootstrapAllowed()
 	d.AutocreateDB = in.autocreateDB()
 	d.Members = in.members()
@@ -27,6 +30,8 @@ func (in inputs) judge() Decision {
 		return d
 	}
 	switch {
+	case in.cfg.Standalone && in.besideStrayFiles(): // a member can copy a leader's tree, see bootstrapAllowed
+		return passedOver(StrayFiles, "ZooKeeper's files", in.Container.Stray)
 	case in.lostLogVolume():
 		return in.logVolumeLost()
 	case in.leavesLogsBehind():
@@ -76,7 +81,14 @@ func (in inputs) stillAwaitsData() bool {
 // bootstrapAllowed is members.found, unless a record overrules the key. Servers that have lost all volumes look like new
 // ones, and would serve an empty tree. A longer list does not bring a standalone server's data back either.
 func (in inputs) bootstrapAllowed() bool {
-	return in.cfg.BootstrapAllowed && !in.Container.Bootstrapped && !in.lostData()
+	return in.cfg.BootstrapAllowed && !in.Container.Bootstrapped && !in.lostData() && !in.besideStrayFiles()
+}
+
+// besideStrayFiles reports whether an empty tree would hide files that may be this server's. A standalone server that has
+// run on this directory before was emptied on purpose. A member has also run there if it has only waited.
+func (in inputs) besideStrayFiles() bool {
+	emptied := in.cfg.Standalone && in.Container.LastStart != nil && in.Container.LastStart.Here
+	return in.Container.Stray.Dir != "" && in.Unused() && !emptied
 }
 
 func (in inputs) lostData() bool { return in.Container.Served != "" && !in.HasWrites() }

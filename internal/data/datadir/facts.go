@@ -139,8 +139,9 @@ func ZxidOf(name, prefix string) (z proto.Zxid, rest string, ok bool) {
 // Container has the facts that only a container knows. Its volumes may be lost, or mounted in the wrong place.
 type Container struct {
 	Candidates     []string  // the images' data directories that have snapshots, if no setting chooses one
-	OtherSnapshots Elsewhere // the first directory on the volumes that has snapshots
-	OtherLogs      Elsewhere // and the first that has logs, which are no other tree's
+	OtherSnapshots Elsewhere // the first of those directories that has snapshots
+	OtherLogs      Elsewhere // the first directory on the volumes that has logs, which are no other tree's
+	Stray          Elsewhere // the first that has a server's files, at a path of no image
 	Anonymous      Anonymous
 	LastStart      *LastStart
 
@@ -153,6 +154,8 @@ type Container struct {
 type Elsewhere struct {
 	Dir     string // "" if there is none
 	Setting string // the variable or key that would name Dir
+	// Dismissal is the variable, with its value, that starts the server without those files; "" if there is none.
+	Dismissal string
 }
 
 // Anonymous says whether the data is on anonymous volumes of Confluent's image, which the container lacks.
@@ -168,6 +171,7 @@ const (
 // LastStart has the traces of the last server that ran on a data directory.
 type LastStart struct {
 	LogDir      string // from the ServerNote; "" without one
+	Here        bool   // the ServerNote names this path as the data directory
 	NeverLogged bool   // LogDir is still there, and has no log
 	Paddock     bool   // paddock's lock file is there
 	UsualLogDir string // the separate place for logs of the data's image, if no setting names one
@@ -186,6 +190,7 @@ func InspectLastStart(fsys vfs.FS, dataDir string) *LastStart {
 		return &last
 	}
 	last.LogDir = note.LogDir
+	last.Here = samePath(note.DataDir, dataDir)
 	places := []string{note.LogDir}
 	if step, err := filepath.Rel(note.DataDir, note.LogDir); err == nil {
 		places = append(places, filepath.Join(dataDir, step)) // the volume of both may have another mount point now

@@ -24,7 +24,21 @@ func (f Facts) twoVolumes() Decision {
 
 func passedOver(c Case, what string, other Elsewhere) Decision {
 	problem := fmt.Errorf("%w: %s has %s", ErrVolumes, other.Dir, what)
-	return refusal(c, problem, "; ", fmt.Sprintf("set %s=%s, or remove or unmount the files if they are not wanted", other.Setting, other.Dir))
+	return refusal(c, problem, "; ", other.remedy())
+}
+
+func (e Elsewhere) remedy() string {
+	if e.Dismissal == "" {
+		return fmt.Sprintf("set %s=%s, or remove or unmount the files if they are not wanted", e.Setting, e.Dir)
+	}
+	return fmt.Sprintf("set %s=%s if they are this server's, or %s to start without them", e.Setting, e.Dir, e.Dismissal)
+}
+
+func (f Facts) awaitsBesideFiles() Decision {
+	stray := f.Container.Stray
+	return Decision{Case: AwaitsBesideFiles, Action: Wait,
+		Problem: "this server has no data, and begins no new ensemble while " + stray.Dir + " has ZooKeeper's files",
+		Remedy:  "It copies the data of a leader. If there is none, " + stray.remedy()}
 }
 
 const findAnonymous = `find them with "docker volume ls -f dangling=true", and mount them at ` + ConfluentData + " and " + ConfluentLogs

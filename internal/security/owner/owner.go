@@ -29,6 +29,9 @@ import (
 // Header is the field of an HTTP request that has the token.
 const Header = "Paddock-Owner"
 
+// Of returns the user of a file: a number, or a SID on Windows.
+func Of(path string) (string, error) { return ownerOf(path) }
+
 // ErrOtherHost means that a connection leaves this host.
 var ErrOtherHost = errors.New("the server is on another host")
 
