@@ -114,6 +114,9 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 		"bash -c 'exec 3<>/dev/tcp/localhost/2181'",
 		"wget -qO- http://localhost:8080/commands/ruok",
 		"zkServer.sh status | grep standalone",
+		// These two replace curl and cub in docs/start/migration.md.
+		"wget -qO- http://localhost:8080/commands/ruok | grep error | grep null",
+		"paddock status localhost:2181",
 	}
 	p := newProject(t, t.TempDir()+"/compose.yaml")
 	write(t, string(p), fmt.Sprintf(`{name: checked, volumes: {data: {}}, services: {
@@ -137,6 +140,39 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 	if log := p.run(t, "logs zk"); strings.Contains(log, "WARN") {
 		t.Errorf("the checks cause a warning:\n%s", log)
 	}
+}
+
+func TestComposeWithPeoplesUsers(t *testing.T) {
+	startDocker(t)
+	p := newProject(t, t.TempDir()+"/compose.yaml")
+	write(t, string(p), fmt.Sprintf(`{name: users, volumes: {data: {}},
+  services: {zk: {image: %q, user: root, volumes: ["data:/bitnami/zookeeper"]}}}`, "paddock:"+version(t)+"-shell"))
+	p.run(t, "up --detach")
+	p.await(t, "exec zk zkCli.sh create /kept", "Created /kept")
+	for user, ids := range map[string]string{
+		"root:root": "0:0", "zookeeper:zookeeper": "1000:1000", "appuser": "1000:1000", "1001": "1001:0", "nobody": "65534:65534",
+	} {
+		contains(t, run(t, "docker-compose", append(p.args("exec -u "+user+" zk sh -c"), "echo is $(id -u):$(id -g).")...), "is "+ids+".")
+	}
+}
+
+func TestComposeWithAnUnknownImagesVolume(t *testing.T) {
+	startDocker(t)
+	const old = "/opt/zookeeper-3.4.13/data"
+	p := newProject(t, t.TempDir()+"/compose.yaml")
+	up := func(variables string) {
+		write(t, string(p), fmt.Sprintf(`{name: unknown, volumes: {data: {}},
+  services: {zk: {image: %q, user: root, environment: [%s], volumes: ["data:%s"]}}}`, "paddock:"+version(t), variables, old))
+		p.run(t, "up --detach")
+	}
+	up("ZOO_DATA_DIR=" + old + ", ZOO_DATA_LOG_DIR=" + old)
+	p.await(t, "exec zk zkCli.sh create /kept", "Created /kept")
+	p.run(t, "down")
+
+	up("")
+	p.await(t, "logs", "set ZOO_DATA_DIR="+old)
+	up("ZOO_DATA_DIR=" + old)
+	p.await(t, "exec zk zkCli.sh ls /", "[kept, zookeeper]")
 }
 
 func TestComposeWithoutALogVolume(t *testing.T) {

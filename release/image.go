@@ -17,6 +17,22 @@ import (
 // imageUser is the user and the group that own the volumes of the official image.
 const imageUser = 1000
 
+// Docker refuses a "user:" whose name the image does not know. The official image calls user 1000 zookeeper,
+// and Confluent's calls it appuser. The user 1001 of bitnami's image has no name, and so gets group 0, as there.
+const (
+	imageUsers = `root:x:0:0::/:
+zookeeper:x:1000:1000::/:
+appuser:x:1000:1000::/:
+nobody:x:65534:65534::/:
+`
+	imageGroups = `root:x:0:
+zookeeper:x:1000:
+appuser:x:1000:
+nobody:x:65534:
+nogroup:x:65534:
+`
+)
+
 // newVolumeMark tells paddock container that a volume at /var/lib/zookeeper has its directories from this image, not from Confluent's.
 const newVolumeMark = "var/lib/zookeeper/.paddock.new/"
 
@@ -84,10 +100,12 @@ func (r *release) writeImage(w io.Writer, b *binary, tag string, settings oci.Im
 
 func imageFiles(b *binary) []file {
 	files := []file{{name: "tmp/", mode: 0o1777}, {name: "record/", mode: 0o1777}} // for any --user
-	for _, dir := range []string{"usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/",
+	for _, dir := range []string{"etc/", "usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/",
 		"var/", "var/lib/", "opt/", "opt/bitnami/", "opt/bitnami/zookeeper/"} {
 		files = append(files, file{name: dir, mode: 0o755})
 	}
+	files = append(files, file{name: "etc/passwd", mode: 0o644, data: []byte(imageUsers)},
+		file{name: "etc/group", mode: 0o644, data: []byte(imageGroups)})
 	// A new volume of Docker gets the owner of its mount point. So those of bitnami's and Confluent's images are here too.
 	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
 		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/", newVolumeMark} {

@@ -27,7 +27,7 @@ func unpackImage(t *testing.T) (root, []string) {
 
 func TestImage(t *testing.T) {
 	r, command := unpackImage(t)
-	if files := run(t, "find", r.dir, "-type", "f", "!", "-name", "copyright", "-printf", "%P "); files != "usr/bin/paddock " {
+	if files := run(t, "find", r.dir, "-type", "f", "!", "-name", "copyright", "!", "-path", "*/etc/*", "-printf", "%P "); files != "usr/bin/paddock " {
 		t.Errorf("the image has the files %s", files)
 	}
 	write(t, r.dir+"/etc/hosts", localhost)
@@ -67,4 +67,23 @@ func TestImageWithAnotherUser(t *testing.T) {
 	r.gid = 0
 	start(t, r.command(append(command, "--set", "admin.serverPort=8082")...))
 	awaitStatus(t, "http://127.0.0.1:8082/readyz", http.StatusOK)
+}
+
+func TestImageOnFilesOfAnotherUser(t *testing.T) {
+	r, command := unpackImage(t)
+	write(t, r.dir+"/etc/hosts", localhost)
+	serve := func(args ...string) string {
+		stop := start(t, r.command(append(command, "--set", "admin.serverPort=8083")...))
+		awaitStatus(t, "http://127.0.0.1:8083/readyz", http.StatusOK)
+		defer stop()
+		return r.paddock(t, args...)
+	}
+	serve("cli", "create", "/kept", "by 1001")
+	run(t, "chown", "-R", "1001:1000", r.dir+"/data", r.dir+"/datalog")
+	refused := r.command(command...)
+	out, _ := refused.CombinedOutput()
+	contains(t, string(out)+refused.ProcessState.String(), "user: 1001", "exit status 3")
+
+	run(t, "chmod", "-R", "g+w", r.dir+"/data", r.dir+"/datalog") // as fsGroup does
+	contains(t, serve("cli", "get", "/kept"), "by 1001")
 }
