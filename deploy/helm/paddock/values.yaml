@@ -19,7 +19,7 @@ members:
   # How long that Job tries to remove members, or to bring them back.
   timeout: 2m
 
-# The repository and the tag of bitnami's image count as not given.
+# The repository and the tag of bitnami's image, or of SigNoz's copy, count as not given.
 image:
   registry: ""
   repository: paddock
@@ -157,6 +157,7 @@ networkPolicy:
 metrics:
   enabled: false
   service:
+    enabled: true # a ServiceMonitor gets the Service in any case
     type: ClusterIP
     port: 9141
     annotations: {}
@@ -286,6 +287,9 @@ extraVolumeMounts: []
 serviceAccount:
   create: true
   name: ""
+  # The Role of members.record goes to an account that the chart makes. Any other account gets it only if you repeat
+  # its name here. Each pod that runs as that account may then delete the servers.
+  grantTo: ""
   annotations: {}
   automountServiceAccountToken: false
 # On OpenShift the ids are left out, unless global.compatibility.openshift.adaptSecurityContext is disabled. force always does that.
@@ -294,6 +298,7 @@ podSecurityContext:
   fsGroup: 1001
   fsGroupChangePolicy: OnRootMismatch
 containerSecurityContext:
+  # With false, running servers keep their user. New ones get 1001, as in bitnami's image, unless there is no fsGroup either.
   enabled: true
   runAsUser: 1001
   runAsGroup: 1001

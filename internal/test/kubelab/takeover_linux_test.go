@@ -5,6 +5,7 @@ package kubelab
 import (
 	"context"
 	"os"
+	"strings"
 	"testing"
 
 	"paddock/zk"
@@ -67,4 +68,33 @@ func TestTakeOverSingleServer(t *testing.T) {
 	// A quota may demand the limits that the old pods had by default.
 	limit := r.do("kubectl", "get", "pod", r.name+"-2", "--output=jsonpath={.spec.containers[0].resources.limits.memory}")
 	must(t, unless(limit == "384Mi", "the limit of memory is %q", limit))
+}
+
+// The values of older releases have no account of their own, and some leave the user to the image.
+func TestTakeOverWithoutAccountAndUser(t *testing.T) {
+	r := newRelease(t)
+	r.do("kubectl", "label", "namespace", r.namespace, "pod-security.kubernetes.io/enforce-")
+	defer r.startWriters()()
+	r.do(upgrade("testdata/bitnami", "heapSize=256")...)
+	r.settles("bitnami's chart", 1, 0)
+	r.refuses("the servers' files belong to user 1001", upgrade(chart, "containerSecurityContext.runAsUser=7")...)
+	notes := r.do(upgrade(chart, quick+",serviceAccount.create=false,containerSecurityContext.enabled=false")...)
+	r.settles("take-over", 1, 0)
+	must(t, unless(strings.Contains(notes, "The servers have no Role"), "the notes are:\n%s", notes))
+	bindings := r.do("kubectl", "get", "rolebindings", "--output=name")
+	must(t, unless(bindings == "", "a shared account has %s", bindings))
+	r.do(upgrade(chart, "serviceAccount.create=true")...)
+	r.settles("an account of their own", 1, 0)
+}
+
+func TestSharedAccountLosesItsRole(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.do(upgrade(chart, quick+",serviceAccount.create=false,serviceAccount.grantTo=default")...)
+	r.settles("a shared account with the Role", 3, 0)
+	r.refuses("Set serviceAccount.create=true", upgrade(chart, "serviceAccount.grantTo=")...)
+	r.do(upgrade(chart, "serviceAccount.grantTo=,serviceAccount.create=true,replicaCount=1")...)
+	r.settles("an account of their own, and a shrink", 1, 0)
+	bound := r.do("kubectl", "get", "rolebindings", "--output=jsonpath={.items[*].subjects[*].name}")
+	must(t, unless(bound == r.name, "the Role is bound to %s", bound))
 }

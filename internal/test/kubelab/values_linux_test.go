@@ -79,7 +79,7 @@ func TestObjects(t *testing.T) {
 		"members.record=false": {"Egress]\n  egress:\n    - {}"},
 		"admin.existingSecret=mine,members.found=false,members.record=false": {"name: mine, key: operator-password", `found: "false"`, "pre-upgrade,post-rollback,post-upgrade"},
 		"backup.enabled=true,backup.target=s3://bucket/zk,backup.existingSecret=keys,console.enabled=true,console.readOnly=false," +
-			"persistence.enabled=false,commonLabels.team=a,commonAnnotations.b=c,serviceAccount.create=false,tolerations[0].operator=Exists": {
+			"persistence.enabled=false,commonLabels.team=a,commonAnnotations.b=c,serviceAccount.create=false,serviceAccount.grantTo=default,tolerations[0].operator=Exists": {
 			`"s3://bucket/zk"`, "secretRef: {name: keys}", "--admin=http://shop-zookeeper-0.", "{name: data, emptyDir: {}}", `"team":"a"`,
 			"serviceAccountName: default"},
 	} {

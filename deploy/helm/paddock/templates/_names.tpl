@@ -38,7 +38,7 @@ metadata:
 {{/* The repository and the tag in a copy of bitnami's values count as not given. */}}
 {{- define "paddock.image" -}}
 {{- $i := deepCopy .Values.image -}}
-{{- if regexMatch "(^|/)bitnami[a-z]*/zookeeper$" $i.repository }}
+{{- if regexMatch "(^|/)(bitnami[a-z]*|signoz)/zookeeper$" $i.repository }}
 {{- $isOurTag := hasPrefix .Chart.AppVersion (toString $i.tag) }}
 {{- $i = dict "registry" $i.registry "repository" "paddock" "tag" ($isOurTag | ternary $i.tag "") }}
 {{- end -}}

@@ -14,6 +14,8 @@ The plan is what follows from the values and from the release that runs. Templat
   oldConfig, oldTLSOnly     it mounts a zoo.cfg; it has no plain port
   oldResources              the resources of its servers as JSON, also in later upgrades
   hasIDs                    the cluster has admitted pods with a fixed user
+  owner                     the user of the running servers, and so of their files; "" if the image or the platform chooses
+  runs                      there is a StatefulSet
   serves, whole             a voter is ready; all are, and run the present template
 
 Without a cluster, as in "helm template", the plan is that of a new release.
@@ -64,6 +66,15 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- $_ := set $plan "voters" (slice $plan.candidates 0 $size) -}}
 {{- $_ := set $plan "parked" (eq (toString $v.replicaCount) "0") -}}
 {{- $_ := set $plan "hasIDs" (and (contains `"runAsUser"` (toJson $set.spec)) (or (dig "status" "updatedReplicas" 0 $set) (not $set.spec.replicas))) -}}
+{{- $owner := "" -}}
+{{- if $set }}{{ $owner = include "paddock.userOf" $set.spec.template }}{{ end -}}
+{{- if and $set (not $ours) (not $owner) -}}
+  {{- /* A platform that chooses the user writes it into the pod. Otherwise it is that of bitnami's image. */ -}}
+  {{- $pod := lookup "v1" "Pod" .Release.Namespace (print $name "-0") -}}
+  {{- if not (and $pod (include "paddock.userOf" $pod)) }}{{ $owner = "1001" }}{{ end -}}
+{{- end -}}
+{{- $_ := set $plan "owner" $owner -}}
+{{- $_ := set $plan "runs" (not (empty $set)) -}}
 {{- $_ := set $plan "found" $found -}}
 {{- $_ := set $plan "record" (and $v.members.record $v.persistence.enabled) -}}
 {{- $_ := set $plan "inherited" (or (hasKey $plan "oldSize") (eq (get $present "inherited") "true")) -}}
@@ -89,9 +100,17 @@ operator: {{ dig "ZOO_OPERATOR_PASSWORD" "valueFrom" "secretKeyRef" "name" "" $e
 clientAuth: "{{ hasKey $env "ZOO_SERVER_USERS" }}"
 clientTLS: "{{ contains `"client-tls"` (toJson $server.ports) }}"
 resizes: {{ and (hasKey $env "ZOO_STATEFULSET") (contains `"/record"` (toJson $server.volumeMounts)) }}
+account: {{ quote .spec.serviceAccountName }}
 tlsOnly: {{ not (contains `"client"` (toJson $server.ports)) }}
 {{ include "paddock.steps" $keys }}
 {{ include "paddock.demands" (toJson $server.env) }}
+{{- end }}
+
+{{/* The runAsUser of the first container in a pod or in a template for one, or "". */}}
+{{- define "paddock.userOf" -}}
+{{- $ofPod := dig "securityContext" "runAsUser" "" .spec -}}
+{{- $user := dig "securityContext" "runAsUser" $ofPod (first .spec.containers) -}}
+{{- if toString $user }}{{ int64 $user }}{{ end -}}
 {{- end }}
 
 {{/* What a server demands of clients, whichever value says so, as YAML: TEXT_OF_ITS_VARIABLES. */}}

@@ -9,7 +9,9 @@ imagePullSecrets:
   - name: {{ if kindIs "map" . }}{{ .name }}{{ else }}{{ . }}{{ end }}
   {{- end }}
 {{- end }}
-{{- include "paddock.securityContext" (list . $v.podSecurityContext) }}
+{{- /* Files that the image's user has written become the group's only if the kubelet looks at all of them. */ -}}
+{{- $policy := $v.containerSecurityContext.enabled | empty | ternary (dict "fsGroupChangePolicy" "Always") dict }}
+{{- include "paddock.securityContext" (list . ($v.podSecurityContext | default dict | merge $policy)) }}
 {{- include "paddock.fields" (list . $v "nodeSelector" "tolerations" "priorityClassName" "schedulerName" "hostAliases" "dnsPolicy" "dnsConfig") }}
 {{- end }}
 
@@ -17,7 +19,22 @@ imagePullSecrets:
 {{- define "paddock.container" -}}
 image: {{ include "paddock.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
-{{- include "paddock.securityContext" (list . .Values.containerSecurityContext) }}
+{{- include "paddock.securityContext" (list . (include "paddock.containerContext" . | fromJson)) }}
+{{- end }}
+
+{{/*
+The value containerSecurityContext as JSON. If that is switched off, paddock's image would run as 1000, and could not write
+the files of bitnami's 1001. Where the values fix no id at all, the platform may have to choose the user of new servers.
+*/}}
+{{- define "paddock.containerContext" -}}
+{{- $pod := (.Values.podSecurityContext).enabled | empty | ternary dict .Values.podSecurityContext -}}
+{{- $context := .Values.containerSecurityContext -}}
+{{- if not (or $context.enabled (hasKey $pod "runAsUser")) -}}
+  {{- $plan := include "paddock.plan" . | fromJson -}}
+  {{- $user := $plan.runs | ternary $plan.owner (hasKey $pod "fsGroup" | ternary "1001" "") -}}
+  {{- if $user }}{{ $context = dict "enabled" true "runAsUser" (int64 $user) }}{{ end -}}
+{{- end -}}
+{{- toJson $context -}}
 {{- end }}
 
 {{/* The labels and annotations of a pod: (list $ COMPONENT OWN_ANNOTATIONS). */}}

@@ -18,6 +18,28 @@
   {{- if not (has (first . | toString) (list "<nil>" "" (index . 1))) }}{{ $_ := set (index . 2) (last .) (first .) }}{{ end -}}
 {{- end -}}
 {{- include "paddock.unquote" $v -}}
+{{- if $v.members.record }}{{ include "paddock.withholdRole" . }}{{ end -}}
+{{- end }}
+
+{{/*
+Other pods may share an account that the chart does not make, and the Role would let them delete the servers. So such a
+release does without the Role. Servers that have it must not lose it in silence, and a render cannot see whether they have it.
+*/}}
+{{- define "paddock.withholdRole" -}}
+{{- $account := include "paddock.serviceAccount" . -}}
+{{- $granted := .Values.serviceAccount.grantTo -}}
+{{- $isOurs := and .Values.serviceAccount.create (ne $account "default") -}}
+{{- if and $granted (ne $granted $account) -}}
+  {{- fail (printf "serviceAccount.grantTo: the servers run as %s. Give that name, or change serviceAccount.name" $account) -}}
+{{- else if not (or $isOurs $granted) -}}
+  {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "paddock.fullname" .) -}}
+  {{- $hasRole := dig "spec" "template" "spec" "containers" list $set | toJson | contains `"mountPath":"/record"` -}}
+  {{- if or $hasRole (include "paddock.isRender" .) -}}
+    {{- fail (printf "serviceAccount.create: the servers need a Role, with which each pod of the account %s could delete them. Set serviceAccount.create=true without a name, for an account of their own. If no other pod uses %s, set serviceAccount.grantTo=%s instead" $account $account $account) -}}
+  {{- end -}}
+  {{- $_ := set .Values.members "record" false -}}
+  {{- $_ := set .Values.members "withheld" true -}}
+{{- end -}}
 {{- end }}
 
 {{/*

@@ -8,9 +8,14 @@
 {{- if and (contains "-debian-" (toString $v.image.tag)) (regexMatch "/zookeeper[:@]" (include "paddock.image" . | print "/")) -}}
   {{- fail (printf "image.repository: %s:%s is Apache's server, and this chart needs paddock's image" $v.image.repository $v.image.tag) -}}
 {{- end -}}
-{{- /* Only the default tag is known to have no shell. */ -}}
+{{- /* Only the default tags are known to lack a program. */ -}}
 {{- range $name, $probe := pick $v "customStartupProbe" "customLivenessProbe" "customReadinessProbe" -}}
-  {{- $runsShell := dig "exec" "command" list $probe | toJson | regexMatch `["/](ba)?sh"` -}}
+  {{- $command := dig "exec" "command" list $probe | toJson -}}
+  {{- $runsShell := regexMatch `["/](ba)?sh"` $command -}}
+  {{- $isOurImage := include "paddock.image" $ | trimSuffix "-shell" | hasSuffix (print ":" $.Chart.AppVersion) -}}
+  {{- if and $isOurImage (regexMatch `["/ ](curl|cub)[" ]` $command) -}}
+    {{- fail (printf "%s: the image has neither curl nor cub. Set %s=null and %s.enabled=true, for the chart's own probe" $name $name (trimPrefix "custom" $name | untitle)) -}}
+  {{- end -}}
   {{- if and $runsShell (include "paddock.image" $ | hasSuffix (print ":" $.Chart.AppVersion)) -}}
     {{- fail (printf "%s: the image has no shell. Remove this probe, or set image.repository=paddock and image.tag=%s-shell" $name $.Chart.AppVersion) -}}
   {{- end -}}
@@ -77,6 +82,14 @@
     {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq (get $labels "app.kubernetes.io/component") "zookeeper") (ne .metadata.name $name) -}}
       {{- fail (printf "nameOverride, fullnameOverride: the release's servers are named %s, and %s would begin with an empty tree. Give the earlier names. For a second ensemble, set members.found=true once" .metadata.name $name) -}}
     {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{- if and (hasKey $plan "oldSize") $plan.owner $v.persistence.enabled (not $v.volumePermissions.enabled) -}}
+  {{- $pod := include "paddock.pod" . | fromYaml -}}
+  {{- $user := include "paddock.userOf" (dict "spec" (set $pod "containers" (list (include "paddock.container" . | fromYaml)))) -}}
+  {{- if and $user (ne $user $plan.owner) -}}
+    {{- fail (printf "containerSecurityContext.runAsUser: the servers' files belong to user %s, and %s may be unable to write them. Give that user, or set volumePermissions.enabled=true to change the owner" $plan.owner $user) -}}
   {{- end -}}
 {{- end -}}
 

@@ -22,7 +22,11 @@ An upgrade without a leader may be the repair, so it waits for one only if membe
 
 {{- $isRender := include "paddock.isRender" . -}}
 {{- $lastPod := lookup "v1" "Pod" $namespace (print $name "-0") -}}
-{{- $resizes := and $present.resizes (or (not $steady) (not $lastPod) (include "paddock.running" $lastPod | fromYaml).resizes) -}}
+{{- /* Pods of an earlier account lose the Role as soon as Helm applies the objects. */ -}}
+{{- $account := include "paddock.serviceAccount" . -}}
+{{- $oldest := $present -}}
+{{- if and $steady $lastPod }}{{ $oldest = include "paddock.running" $lastPod | fromYaml }}{{ end -}}
+{{- $resizes := and $present.resizes $oldest.resizes (eq $present.account $account) (eq $oldest.account $account) -}}
 {{- if and (not $plan.parked) (or (not $v.members.record) (and $shrinks (not $resizes))) -}}
 
 {{- /* The last command was an installation or a successful upgrade, and has left no Job. */ -}}

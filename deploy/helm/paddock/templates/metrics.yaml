@@ -2,6 +2,7 @@
 {{- $v := .Values -}}
 {{- if $v.metrics.enabled }}
 {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $v.containerPorts.metrics) "prometheus.io/path" "/metrics" }}
+{{- if or $v.metrics.service.enabled $v.metrics.serviceMonitor.enabled }}
 apiVersion: v1
 kind: Service
 {{ include "paddock.metadata" (dict "root" . "suffix" "-metrics" "component" "metrics" "annotations" (merge dict ($v.metrics.service.annotations | default dict) $scrape)) }}
@@ -15,6 +16,7 @@ spec:
     {{- if $v.backup.enabled }}
     - {name: http-backup, port: 9142, targetPort: backup-metrics}
     {{- end }}
+{{- end }}
 {{- with $v.metrics.serviceMonitor }}{{ if .enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
