@@ -16,7 +16,7 @@ func TestMembersBeginNoEnsembleBesideFiles(t *testing.T) {
 	must(t, os.MkdirAll(data+"/old/version-2", 0o755))
 	must(t, os.WriteFile(data+"/old/version-2/snapshot.5", nil, 0o644))
 	p.start(1, 2, 3)
-	p.waits(1, data+"/old has ZooKeeper's files")
+	p.waits(1, "set ZOO_DATA_DIR="+data+"/old")
 	p.waits(2, "the servers [1] have found ZooKeeper's files")
 
 	// Beside the same files, an empty member copies a leader's tree.

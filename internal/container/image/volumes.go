@@ -140,7 +140,11 @@ func (s *Setup) findOthers(dataDir, logDir string) (otherSnapshots, otherLogs da
 
 // elsewhere returns dir with the key or the variable that could name it.
 func (s *Setup) elsewhere(dir string, setting dirSetting) datadir.Elsewhere {
-	if s.ownKeys()[setting.key] != "" {
+	keys := s.ownKeys()
+	if s.wrote { // that zoo.cfg only repeats the variables
+		keys = s.extra()
+	}
+	if keys[setting.key] != "" {
 		return datadir.Elsewhere{Dir: dir, Setting: setting.key}
 	}
 	return datadir.Elsewhere{Dir: dir, Setting: setting.variable}
