@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
 )
 
 const patience = servertest.Patience
@@ -101,4 +102,15 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// startLogged starts cmd, and waits until it prints a text.
+func startLogged(t *testing.T, cmd *exec.Cmd, text string) (*process.Process, *servertest.Log) {
+	output := new(servertest.Log)
+	cmd.Stdout, cmd.Stderr = output, output
+	p, err := process.Start(cmd)
+	must(t, err)
+	t.Cleanup(func() { p.Kill() })
+	output.Await(t, text)
+	return p, output
 }

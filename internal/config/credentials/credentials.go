@@ -41,6 +41,8 @@ func Load(cfg *config.Config, security Security, log *slog.Logger) (c *Set, refu
 	var err error
 	if c.Authority, err = newAuthority(cfg, log); err != nil {
 		refusals = append(refusals, err)
+	} else {
+		announceFIPS(c.Authority, log)
 	}
 	if c.Clients, err = loadClientCerts(cfg, security, log); err != nil {
 		refusals = append(refusals, fmt.Errorf("TLS for clients: %w", err))

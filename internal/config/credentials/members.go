@@ -134,7 +134,7 @@ func (q *Members) loadServer(cfg *config.Config, file jaas.File, log *slog.Logge
 	q.SASL.Server = func(context.Context, func() []string) sasl.Server {
 		return sasl.NewDigestServer(sasl.QuorumService, users)
 	}
-	return nil
+	return sasl.CheckDigest()
 }
 
 // loadLearner selects the mechanism for dialled connections.
@@ -153,5 +153,5 @@ func (q *Members) loadLearner(cfg *config.Config, file jaas.File, log *slog.Logg
 	q.SASL.Client = func(context.Context, string) sasl.Client {
 		return sasl.NewDigestClient(sasl.QuorumService, user, password)
 	}
-	return nil
+	return sasl.CheckDigest()
 }

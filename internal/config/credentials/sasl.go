@@ -71,6 +71,9 @@ func saslMechanism(cfg *config.Config, security Security, file jaas.File, log *s
 		}
 		return nil, nil
 	}
+	if err := sasl.CheckDigest(); err != nil {
+		return nil, fmt.Errorf("SASL for clients: %w", err)
+	}
 	users := file.Users(section)
 	maps.Copy(users, cfg.SASL.Users)
 	if cfg.SASL.SuperPassword != "" {

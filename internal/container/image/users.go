@@ -12,6 +12,7 @@ import (
 	"unicode/utf16"
 
 	"paddock/internal/security/acl"
+	"paddock/internal/security/fips"
 )
 
 // user is an entry of two lists in variables. Their names and their form are those of bitnami's image,
@@ -88,6 +89,10 @@ func withOperator(lines string, env func(string) string) (string, error) {
 	alg, err := acl.DigestAlg(name)
 	if err != nil {
 		return lines, nil // the server reports it
+	}
+	if err := fips.CheckHash(alg); err != nil {
+		return "", fmt.Errorf("ZOO_OPERATOR_PASSWORD: %w: "+
+			"add DigestAuthenticationProvider.digestAlg=SHA-256 to ZOO_CFG_EXTRA", err)
 	}
 	h := alg.New()
 	h.Write([]byte("operator:" + password))

@@ -19,6 +19,7 @@ import (
 	"slices"
 
 	"paddock/auth"
+	"paddock/internal/security/fips"
 	"paddock/proto"
 )
 
@@ -63,6 +64,7 @@ type Options struct {
 type Authority struct {
 	opt      Options
 	hash     crypto.Hash
+	noHash   error // why the hash must not be used
 	custom   map[string]auth.Scheme
 	verdicts verdicts
 }
@@ -74,7 +76,7 @@ func New(opt Options) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("acl: digest algorithm %q %w", opt.DigestAlg, err)
 	}
-	a := &Authority{opt: opt, hash: hash}
+	a := &Authority{opt: opt, hash: hash, noHash: fips.CheckHash(hash)}
 	if err := a.addCustom(opt.Custom); err != nil {
 		return nil, err
 	}
@@ -84,6 +86,15 @@ func New(opt Options) (*Authority, error) {
 		}
 	}
 	return a, nil
+}
+
+// DigestRefusal returns why logins of the scheme digest fail although the scheme is on, or nil. Its entries in ACLs
+// stay valid, since other members may admit such logins.
+func (a *Authority) DigestRefusal() error {
+	if !a.opt.DigestEnabled {
+		return nil
+	}
+	return a.noHash
 }
 
 // custom is the provider of all schemes that a program adds.

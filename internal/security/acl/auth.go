@@ -29,7 +29,7 @@ func (a *Authority) Authenticate(scheme string, data []byte, peerIP string, has 
 	case IP:
 		return with(has, ID{IP, peerIP}), Granted
 	case Digest:
-		if data == nil {
+		if data == nil || a.noHash != nil {
 			return has, Refused
 		}
 		id := a.digestID(data)
@@ -107,7 +107,7 @@ func (a *Authority) PublicNames(ids []ID) (names []proto.ClientInfo) {
 			if room--; room < 0 {
 				continue
 			}
-			if ids[i].ID == a.digestID([]byte(name.User)) {
+			if a.noHash != nil || ids[i].ID == a.digestID([]byte(name.User)) {
 				name.User = ""
 			}
 		}

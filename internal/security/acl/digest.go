@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/security/fips"
 	"paddock/proto"
 )
 
@@ -34,9 +35,12 @@ func DigestAlg(name string) (crypto.Hash, error) {
 }
 
 // DigestHashes returns the hash of "user:password" for each algorithm that a server may have, the default first.
+// It leaves out those that the FIPS mode does not allow.
 func DigestHashes(credential []byte) (hashes []string) {
 	for _, alg := range digestAlgs {
-		hashes = append(hashes, inBase64(alg, credential))
+		if fips.CheckHash(alg) == nil {
+			hashes = append(hashes, inBase64(alg, credential))
+		}
 	}
 	return hashes
 }

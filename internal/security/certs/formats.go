@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"paddock/internal/security/fips"
 )
 
 var (
@@ -43,13 +45,15 @@ func decode(data []byte, declared, password string, withKeys bool) (c contents, 
 		return c, errors.New("the file is incomplete, or not in the format PEM, PKCS12 or JKS")
 	case declared != "" && (declared == "PEM") != (found == "PEM"):
 		return c, fmt.Errorf("its type is set to %s, but the file is in the format %s", declared, found)
-	case found == "JKS":
-		err = c.addJKS(data, password, withKeys)
-	case found == "PKCS12":
-		err = c.addPKCS12(data, password, withKeys)
-	default:
-		err = c.addPEM(data, password, withKeys)
 	}
+	add := c.addPEM
+	switch found {
+	case "JKS":
+		add = c.addJKS
+	case "PKCS12":
+		add = c.addPKCS12
+	}
+	err = fips.Catch(func() error { return add(data, password, withKeys) })
 	return c, err
 }
 

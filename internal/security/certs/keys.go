@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"paddock/internal/security/fips"
 )
 
 // An ownKey is a private key with one of its certificates.
@@ -167,7 +169,10 @@ func issued(issuer, cert *x509.Certificate) bool {
 	if nameKey(issuer.RawSubject) != nameKey(cert.RawIssuer) {
 		return false
 	}
-	err := issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature)
+	var err error
+	fips.Checksum(func() {
+		err = issuer.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature)
+	})
 	return err == nil || errors.Is(err, x509.ErrUnsupportedAlgorithm) && mayHaveIssued(issuer, cert)
 }
 

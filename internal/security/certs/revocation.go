@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ocsp"
+
+	"paddock/internal/security/fips"
 )
 
 // clockSkew is how far an authority's clock may differ from ours. Java allows the same.
@@ -64,7 +66,7 @@ func (r *revocation) ask(ctx context.Context, cert, issuer *x509.Certificate) (s
 	if r.ocsp {
 		for _, url := range cert.OCSPServer {
 			q := question{url: url, issuer: string(issuer.Raw), serial: cert.SerialNumber.String()}
-			revoked, err := r.answers.get(ctx, q, func() (serials, error) { return askResponder(url, cert, issuer) })
+			revoked, err := r.answers.get(ctx, q, caught(askResponder, url, cert, issuer))
 			if err == nil {
 				return revoked, nil
 			}
@@ -73,7 +75,7 @@ func (r *revocation) ask(ctx context.Context, cert, issuer *x509.Certificate) (s
 	}
 	for _, url := range cert.CRLDistributionPoints {
 		q := question{url: url, issuer: string(issuer.Raw), scope: fmt.Sprint(cert.IsCA, cert.CRLDistributionPoints)}
-		revoked, err := r.answers.get(ctx, q, func() (serials, error) { return fetchList(url, cert, issuer) })
+		revoked, err := r.answers.get(ctx, q, caught(fetchList, url, cert, issuer))
 		if err == nil {
 			return revoked, nil
 		}
@@ -85,8 +87,25 @@ func (r *revocation) ask(ctx context.Context, cert, issuer *x509.Certificate) (s
 	return nil, errors.New(strings.Join(failures, "; "))
 }
 
+// An asker asks the source at url about a certificate.
+type asker func(url string, cert, issuer *x509.Certificate) (serials, error)
+
+// caught binds the arguments of ask. In the strict FIPS mode, an answer that is signed with SHA-1
+// would otherwise end the server.
+func caught(ask asker, url string, cert, issuer *x509.Certificate) func() (serials, error) {
+	return func() (revoked serials, err error) {
+		err = fips.Catch(func() (err error) {
+			revoked, err = ask(url, cert, issuer)
+			return err
+		})
+		return revoked, err
+	}
+}
+
 func askResponder(url string, cert, issuer *x509.Certificate) (serials, error) {
-	request, err := ocsp.CreateRequest(cert, issuer, nil)
+	var request []byte
+	var err error
+	fips.Checksum(func() { request, err = ocsp.CreateRequest(cert, issuer, nil) }) // RFC 5019 names the issuer by SHA-1
 	if err != nil {
 		return nil, err
 	}

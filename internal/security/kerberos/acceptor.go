@@ -31,6 +31,9 @@ type Acceptor struct {
 
 // NewAcceptor returns the Acceptor for the principal and the keytab of e. log may be nil.
 func NewAcceptor(e jaas.Entry, c Config, log *slog.Logger) (*Acceptor, error) {
+	if err := checkFIPS(); err != nil {
+		return nil, err
+	}
 	conf, err := c.load()
 	if err != nil {
 		return nil, err

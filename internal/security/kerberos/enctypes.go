@@ -11,6 +11,8 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+
+	"paddock/internal/security/fips"
 )
 
 const (
@@ -26,6 +28,10 @@ var (
 	weak      = []int32{des3, rc4} // deprecated by RFC 8429
 	supported = slices.Concat(aes, weak)
 )
+
+// checkFIPS refuses all types. The usual ones need SHA-1, a peer chooses the type,
+// and gokrb5 derives keys with code of its own.
+func checkFIPS() error { return fips.Refuse("Kerberos") }
 
 func isWeak(id int32) bool { return slices.Contains(weak, id) }
 

@@ -59,6 +59,9 @@ func NewLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
 
 // LoadLogin is NewLogin without Start.
 func LoadLogin(e jaas.Entry, c Config, log *slog.Logger) (*Login, error) {
+	if err := checkFIPS(); err != nil {
+		return nil, err
+	}
 	s, err := newSource(e, c)
 	if err != nil {
 		return nil, err

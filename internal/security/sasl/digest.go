@@ -3,6 +3,7 @@
 package sasl
 
 import (
+	"paddock/internal/security/fips"
 	"paddock/internal/security/secret"
 
 	"crypto/md5"
@@ -29,6 +30,9 @@ const (
 const firstUse = "00000001"
 
 var errEnded = errors.New("DIGEST-MD5: the exchange has already ended")
+
+// CheckDigest returns an error if this process may not use DIGEST-MD5. A server must then not offer it.
+func CheckDigest() error { return fips.Refuse("DIGEST-MD5") }
 
 type digestServer struct {
 	service     Service
@@ -124,7 +128,7 @@ func NewDigestClient(service Service, user, password string) Client {
 	return &digestClient{proof: proof{user: user, password: password, cnonce: newNonce(), uri: service.uri()}}
 }
 
-func (c *digestClient) Start() ([]byte, error) { return []byte{}, nil }
+func (c *digestClient) Start() ([]byte, error) { return []byte{}, CheckDigest() }
 
 func (c *digestClient) Done() bool { return c.step == done }
 
