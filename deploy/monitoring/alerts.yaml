@@ -79,12 +79,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory."}
       - alert: PaddockRuleHoldsClients
-        expr: sum by (job, rule) (rate(paddock_rule_wait_seconds[5m])) > 0.5
+        expr: sum by (job, rule) (rate(paddock_rule_wait_seconds_total[5m])) > 0.5
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "limit.{{ $labels.rule }} of {{ $labels.job }} holds {{ $value | humanize }} connections: its application asks for more than the rule allows."}
       - alert: PaddockRuleRefusesConnections
-        expr: sum by (job, rule) (rate(paddock_rule_connections_refused[5m])) > 0
+        expr: sum by (job, rule) (rate(paddock_rule_connections_refused_total[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "limit.{{ $labels.rule }} of {{ $labels.job }} keeps refusing connections."}

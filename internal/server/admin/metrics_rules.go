@@ -5,7 +5,8 @@ package admin
 func (a *Admin) ruleMetrics() []Metric {
 	requests, writes, bytes := map[string]int64{}, map[string]int64{}, map[string]int64{}
 	connections, refused := map[string]int64{}, map[string]int64{}
-	waited := Metric{Name: "paddock_rule_wait_seconds", Help: "seconds that requests waited for the rule", Kind: Counter, Label: "rule", fraction: true}
+	waited := Metric{Name: "paddock_rule_wait_seconds_total", Help: "seconds that requests waited for the rule",
+		Kind: Counter, Label: "rule", fraction: true}
 	for _, r := range a.src.Pipeline.RuleUsage() {
 		requests[r.Name], writes[r.Name], bytes[r.Name] = r.Requests, r.Writes, r.Bytes
 		waited.Samples = append(waited.Samples, Sample{Key: r.Name, Value: r.WaitedSeconds})
@@ -14,11 +15,13 @@ func (a *Admin) ruleMetrics() []Metric {
 		}
 	}
 	return []Metric{
-		gauges("paddock_rule_requests", "rule", requests, "requests that a key limit.NAME has matched; a multi counts its steps").as(Counter),
-		gauges("paddock_rule_writes", "rule", writes, "the writes among them").as(Counter),
-		gauges("paddock_rule_bytes", "rule", bytes, "their bytes, and those of their answers").as(Counter),
+		gauges("paddock_rule_requests_total", "rule", requests,
+			"requests that a key limit.NAME has matched; a multi counts its steps").as(Counter),
+		gauges("paddock_rule_writes_total", "rule", writes, "the writes among them").as(Counter),
+		gauges("paddock_rule_bytes_total", "rule", bytes, "their bytes, and those of their answers").as(Counter),
 		waited.alertIf("it keeps growing"),
 		gauges("paddock_rule_connections", "rule", connections, "connections of the rule's identity"),
-		gauges("paddock_rule_connections_refused", "rule", refused, "connections that the rule refused or closed").as(Counter).alertIf("it grows"),
+		gauges("paddock_rule_connections_refused_total", "rule", refused,
+			"connections that the rule refused or closed").as(Counter).alertIf("it grows"),
 	}
 }

@@ -27,6 +27,9 @@ func TestMetricsPageIsUpToDate(t *testing.T) {
 	for _, s := range append(slices.Clone(metricTable), metricSection{"Runtime", (*Admin).RuntimeMetrics}) {
 		want += "\n## " + s.title + "\n\n| metric | type | meaning | alert when |\n|---|---|---|---|\n"
 		for _, m := range s.rows(a) {
+			if former := formerNames[m.Name]; former != "" {
+				m.Help += "; also as `" + former + "`"
+			}
 			if m.Label != "" {
 				m.Name += "{" + m.Label + "}"
 			}
@@ -54,6 +57,28 @@ func wantLines(t *testing.T, a *Admin, lines ...string) {
 	for _, line := range lines {
 		if !strings.Contains(text, "\nzk_"+strings.Replace(line, " ", "\t", 1)+"\n") {
 			t.Errorf("mntr lacks %q", line)
+		}
+	}
+}
+
+func TestFormerNamesStay(t *testing.T) {
+	a := idle(t, nil)
+	a.src.Pipeline.Counts().Commits.Add(3)
+	a.src.Pipeline.Counts().ExpiryPausedMs.Add(1001)
+	wantLines(t, a, "paddock_transactions 3", "paddock_expiry_paused_ms 1001")
+	mntr, exported := string(a.monitor().appendText(nil)), map[string]float64{}
+	for _, m := range a.Metrics() {
+		exported[m.Name] = 0
+		for _, s := range m.Samples {
+			exported[m.Name] += s.Value
+		}
+	}
+	if exported["paddock_transactions_total"] != 3 || exported["paddock_expiry_paused_seconds_total"] != 1.001 {
+		t.Errorf("Prometheus gets %v", exported)
+	}
+	for name, former := range formerNames {
+		if _, ok := exported[former]; !ok || strings.Contains(mntr, name) {
+			t.Errorf("%s is gone, or mntr has %s", former, name)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (a *Admin) allMetrics() (rows []Metric) {
 	for _, s := range metricTable {
 		rows = append(rows, s.rows(a)...)
 	}
-	return rows
+	return withFormerNames(rows)
 }
 
 // Metrics returns the metrics that apply to the server now. It works without a leader too.
@@ -113,7 +113,10 @@ func (m metrics) appendText(b []byte) []byte {
 
 // monitor returns the answer to mntr.
 func (a *Admin) monitor() answer {
-	return slices.Concat(metrics{{"version", a.version}, {"server_state", a.serverState()}}, a.peerState(), a.lines(a.Metrics()))
+	// A script that selects lines by the beginning of a former name must not get a second one.
+	rows := slices.DeleteFunc(a.Metrics(), func(m Metric) bool { return formerNames[m.Name] != "" })
+	first := metrics{{"version", a.version}, {"server_state", a.serverState()}}
+	return slices.Concat(first, a.peerState(), a.lines(rows))
 }
 
 func (a *Admin) lines(rows []Metric) (out metrics) {
