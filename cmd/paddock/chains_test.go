@@ -6,6 +6,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -261,4 +262,49 @@ func TestS3SchedulesShareAPrefix(t *testing.T) {
 	if out, err := paddock("backup", "verify", url).CombinedOutput(); err != nil || !bytes.Contains(out, []byte("status=ok last="+stat.Mzxid.String())) {
 		t.Errorf("%v\n%s", err, out)
 	}
+}
+
+func TestS3LeastPolicyOfTheManual(t *testing.T) {
+	var encrypted atomic.Int32
+	elsewhere := storetest.Real(t, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if r.Header.Get("X-Amz-Server-Side-Encryption") != "" {
+			encrypted.Add(1)
+		}
+		store.ServeHTTP(w, r)
+	})
+	url := storetest.Bucket + "/zk/" + filepath.Base(elsewhere)
+	t.Setenv("AWS_ACCESS_KEY_ID", storetest.LeastKey)
+	t.Setenv("AWS_S3_SSE", "AES256")
+	s := startServer(t, paddock("server"))
+	wantPast(t, s.DataDir, "backup "+elsewhere, 1, "paddock: listing * answers AccessDenied*")
+	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *")
+	deleteConfig(t, s)
+	for range 2 {
+		wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *")
+	}
+	wantPast(t, url, "backup verify", 0, "chain=*", "first=0x0 last=0x6 *", "status=ok *")
+	wantPast(t, url, "restore --to "+t.TempDir(), 0, "restored=0x6 *")
+	bucket, err := store.Open(t.Context(), url)
+	must(t, err)
+	if err := bucket.Delete(t.Context(), "x"); !errors.Is(err, store.ErrRefused) || encrypted.Load() == 0 {
+		t.Errorf("the key may delete (%v), or no upload has asked for encryption", err)
+	}
+}
+
+// Only the rule against overwriting is played: the real store has none.
+func TestS3ThatForbidsOverwriting(t *testing.T) {
+	url := storetest.Real(t, func(w http.ResponseWriter, r *http.Request, store http.Handler) {
+		if r.Method == http.MethodDelete || (r.Method == http.MethodPut && r.Header.Get("If-None-Match") == "") {
+			storetest.Refuse(w, http.StatusForbidden, "AccessDenied")
+			return
+		}
+		store.ServeHTTP(w, r)
+	})
+	s := startServer(t, paddock("server"))
+	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *")
+	deleteConfig(t, s)
+	for range 2 {
+		wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *")
+	}
+	wantPast(t, url, "backup verify", 0, "chain=*", "first=0x0 last=0x6 *", "status=ok *")
 }

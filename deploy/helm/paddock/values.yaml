@@ -188,8 +188,9 @@ backup:
   target: ""
   existingClaim: ""
   every: 1h
+  # "off" removes nothing, for a key that may only add objects. The bucket must then expire them.
   keepFor: 168h
-  # A Secret whose keys become variables, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL.
+  # A Secret whose keys become variables, such as AWS_ACCESS_KEY_ID, AWS_ENDPOINT_URL and AWS_S3_SSE.
   existingSecret: ""
   resources:
     requests: {cpu: 50m, memory: 128Mi}

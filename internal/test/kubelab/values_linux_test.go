@@ -92,6 +92,13 @@ func TestObjects(t *testing.T) {
 		`namespaceSelector: {matchLabels: {"team":"shop"}}`, "keyStore.passwordPath=/tls/client/keystore-password"},
 		"--values=testdata/copied.yaml", "--values=testdata/switched-on.yaml")
 
+	for keepFor, expires := range map[string]bool{"7d": true, "off": false, "false": false, "0": false, "": false} {
+		objects := r.renders([]string{"--every=1h"},
+			"--set=backup.enabled=true,backup.target=s3://a/b,backup.keepFor="+keepFor)
+		must(t, unless(strings.Contains(objects, "--keep-for") == expires,
+			"backup.keepFor=%s renders:\n%s", keepFor, objects))
+	}
+
 	for _, values := range []string{"members.record=true", "members.record=false"} {
 		job := regexp.MustCompile(`kind: Job\nmetadata:\n.*`)
 		old, next := r.renders(nil, "--set="+values), r.renders(nil, "--set=podLabels.mesh=off,"+values)

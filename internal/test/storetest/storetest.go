@@ -20,6 +20,9 @@ const (
 	Key    = "test-key"
 	Secret = "test-secret"
 	Bucket = "s3://backups"
+
+	// LeastKey has the same secret, and only the policy of docs/data/schedule.md#the-least-policy.
+	LeastKey = "least-key"
 )
 
 // Environ returns the variables that make a process use the store at endpoint. They empty the other variables of Amazon's.

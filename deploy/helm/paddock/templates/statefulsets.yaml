@@ -141,7 +141,9 @@ spec:
             - --from=/bitnami/zookeeper/data{{ with $v.dataLogDir }},{{ . }}{{ end }}
             - --server=127.0.0.1:{{ $v.containerPorts.client }}
             - --every={{ $v.backup.every }}
+            {{- if and $v.backup.keepFor (ne (toString $v.backup.keepFor) "off") }}
             - --keep-for={{ $v.backup.keepFor }}
+            {{- end }}
             {{- if $v.metrics.enabled }}
             - --metrics=:9142
           ports:

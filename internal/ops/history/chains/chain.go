@@ -13,8 +13,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -55,7 +53,8 @@ type chain struct {
 
 	// load sets these.
 	*manifest.Manifest
-	tag string
+	lastManifest string // the name of the one that was added last
+	tag          string // of that object
 }
 
 // list returns the chains in s, oldest first, and the top of s as if it were one.
@@ -138,7 +137,7 @@ func (c *chain) addNotes(ctx context.Context, notes []string) error {
 	return nil
 }
 
-func (c *chain) unfinished() bool { return c.has(marker) && !c.has(manifest.Name) }
+func (c *chain) unfinished() bool { return c.has(marker) && !c.hasManifest() }
 
 // gone reports whether a run has removed c since it was listed, or is at it.
 func (c *chain) gone(ctx context.Context) bool {
@@ -154,36 +153,6 @@ func finished(all []*chain) []*chain {
 type damage struct{ error }
 
 func isDamage(err error) bool { return errors.As(err, new(damage)) }
-
-// load reads the manifest, once.
-func (c *chain) load(ctx context.Context) error {
-	name := c.key(manifest.Name)
-	if c.Manifest != nil {
-		return nil
-	} else if !c.has(manifest.Name) {
-		return c.missing(manifest.Name)
-	}
-	r, tag, err := c.store.Get(ctx, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return c.missing(manifest.Name)
-	} else if err != nil {
-		return err
-	}
-	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, 64<<20))
-	if err != nil {
-		return err
-	}
-	m, err := manifest.Decode(text)
-	if err == nil && len(m.Files) == 0 {
-		err = errors.New("the manifest lists no file")
-	}
-	if err != nil {
-		return damage{fmt.Errorf("%s: %w", c.store.Path(name), err)}
-	}
-	c.Manifest, c.tag = m, tag
-	return nil
-}
 
 // readable loads the manifest, and reports whether it is intact.
 func (c *chain) readable(ctx context.Context) (bool, error) {
@@ -210,22 +179,24 @@ func (c *chain) begin(ctx context.Context) error {
 	return c.addNotes(ctx, c.planned)
 }
 
-// remove deletes the manifest first and the marker last, so that no reader takes a half for a backup.
+// remove deletes the manifests first and the marker last, so that no reader takes a half for a backup.
 func (c *chain) remove(ctx context.Context) error {
 	if !c.has(marker) {
 		if err := c.mark(ctx); err != nil {
 			return err
 		}
 	}
-	if err := c.store.Delete(ctx, c.key(manifest.Name)); err != nil {
-		return err
+	for _, name := range c.manifests() {
+		if err := c.store.Delete(ctx, c.key(name)); err != nil {
+			return err
+		}
 	}
 	if err := c.list(ctx); err != nil { // a run may have added to it
 		return err
 	}
-	var names []string
+	names := c.manifests()
 	for name := range c.objects {
-		if name != manifest.Name && name != marker {
+		if name != marker && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -123,7 +123,7 @@ func linesOf(ctx context.Context, chains []*chain) (lines []*line, err error) {
 		for _, name := range slices.Concat(c.notes(follows), c.notes(historyNote)) {
 			sets.join(c.name, name)
 		}
-		if len(c.notes(historyNote)) > 0 {
+		if c.isNoted() {
 			continue
 		}
 		for _, earlier := range chains[:i] {
@@ -135,6 +135,9 @@ func linesOf(ctx context.Context, chains []*chain) (lines []*line, err error) {
 				sets.join(c.name, earlier.name)
 			}
 		}
+	}
+	if err := joinExpired(ctx, chains, sets); err != nil {
+		return nil, err
 	}
 	byName := map[string]*line{}
 	for _, c := range chains {

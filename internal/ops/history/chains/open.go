@@ -37,6 +37,7 @@ type Backup struct {
 }
 
 // Backups returns the chains of the history in Name, or else of all histories, oldest first.
+// It leaves out those that have partly expired.
 func (s *Source) Backups(ctx context.Context) (backups []Backup, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,9 +58,21 @@ func (s *Source) Backups(ctx context.Context) (backups []Backup, err error) {
 	case len(t.histories) > 1:
 		s.warnf("%v", t.several())
 	}
+	for _, h := range t.histories {
+		expired, _, err := skipExpired(ctx, chainsOf(h.lines...))
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range expired {
+			if i := slices.Index(all, c); i >= 0 {
+				s.warnOfExpiry(c)
+				all = slices.Delete(all, i, i+1)
+			}
+		}
+	}
 	for _, c := range all {
 		b := Backup{Path: c.String()}
-		if !c.has(manifest.Name) {
+		if !c.hasManifest() {
 			b.Lost = c.missing(manifest.Name)
 		}
 		backups = append(backups, b)
@@ -112,15 +125,22 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	if err != nil {
 		return nil, err
 	}
-	if top := all[0]; top.name == "" && !top.has(manifest.Name) {
+	if top := all[0]; top.name == "" && !top.hasManifest() {
 		return s.openArchive(ctx, top)
 	}
 	if since.IsLatest() {
 		since = until
 	}
+	expired, all, err := skipExpired(ctx, all)
+	if err != nil {
+		return nil, err
+	}
 	i, err := s.choose(ctx, all, since, until)
 	if err != nil {
 		return nil, err
+	}
+	if len(expired) > 0 && !all[i].beginsBy(since) {
+		s.warnOfExpiry(expired[len(expired)-1])
 	}
 	files, err := s.open(ctx, all[i])
 	if err != nil || i == 0 {
@@ -136,6 +156,10 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	}
 	s.warnf("%s has lost a part; %s", all[i], all[i].nameEarlier(all[i-1]))
 	return files, nil
+}
+
+func (s *Source) warnOfExpiry(c *chain) {
+	s.warnf("%s has partly expired, and is skipped; to read what is left of it, name that chain", c)
 }
 
 // nameEarlier points to the chain before c, for a person who must choose another.
@@ -174,7 +198,8 @@ func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment
 }
 
 func (s *Source) open(ctx context.Context, c *chain) (*past.Files, error) {
-	if _, local := c.store.(store.Dir); local && len(c.Files[0].Pieces) == 0 {
+	inPieces := slices.ContainsFunc(c.Files, func(f manifest.File) bool { return len(f.Pieces) > 0 })
+	if _, local := c.store.(store.Dir); local && !inPieces {
 		return past.Open(c.String())
 	}
 	if text := string(c.Encode()); text != s.manifest {

@@ -79,7 +79,7 @@ func (c *chain) upload(ctx context.Context, opt backup.Options) (backup.Result, 
 		}
 	}
 	err = c.commit(ctx, m)
-	if (errors.Is(err, errVanished) || errors.Is(err, store.ErrChanged)) && c.list(ctx) == nil && !c.has(manifest.Name) {
+	if (errors.Is(err, errVanished) || errors.Is(err, store.ErrChanged)) && c.list(ctx) == nil && !c.hasManifest() {
 		// Left in a removed chain, the new objects would look like a chain that has lost its manifest.
 		for _, note := range c.planned {
 			c.store.Delete(ctx, c.key(note))
@@ -95,10 +95,7 @@ func (c *chain) upload(ctx context.Context, opt backup.Options) (backup.Result, 
 
 // commit stores the manifest, unless another run has changed or removed the chain while this one was paused.
 func (c *chain) commit(ctx context.Context, m *manifest.Manifest) error {
-	replaces, needs := c.tag, manifest.Name
-	if c.Manifest == nil {
-		replaces, needs = store.Absent, marker
-	}
+	needs := cmp.Or(c.lastManifest, marker)
 	var pieces []string
 	for _, f := range m.Files {
 		pieces = append(pieces, objectsOf(f)...)
@@ -106,7 +103,7 @@ func (c *chain) commit(ctx context.Context, m *manifest.Manifest) error {
 	if err := c.stillHas(ctx, append(pieces, needs)); err != nil {
 		return err
 	}
-	if _, err := c.store.Put(ctx, c.key(manifest.Name), m.Encode(), replaces); err != nil || c.Manifest != nil {
+	if err := c.putManifest(ctx, m); err != nil || c.Manifest != nil {
 		return err
 	}
 	// No condition shows that a new chain was removed just before. Its manifest alone would pass for another history.
@@ -160,7 +157,9 @@ func (c *chain) check(ctx context.Context) error {
 // read copies an object to w.
 func (c *chain) read(ctx context.Context, object string, w io.Writer) error {
 	r, _, err := c.store.Get(ctx, c.key(object))
-	if errors.Is(err, fs.ErrNotExist) {
+	// Amazon's store refuses a missing object to a key that may list only a prefix.
+	isHidden := errors.Is(err, store.ErrRefused) && object != "" && !c.has(object)
+	if errors.Is(err, fs.ErrNotExist) || isHidden {
 		return c.missing(object)
 	} else if err != nil {
 		return err

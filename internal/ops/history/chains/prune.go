@@ -5,6 +5,7 @@ package chains
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -36,7 +37,9 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	}
 	for _, c := range t.all {
 		if c.unfinished() && (r.dir || time.Since(c.lastWritten()) > abandoned) {
-			if err := c.remove(ctx); err != nil {
+			err := c.remove(ctx)
+			isLeftToBucket := !expire && errors.Is(err, store.ErrRefused)
+			if err != nil && !isLeftToBucket {
 				return err
 			}
 		}

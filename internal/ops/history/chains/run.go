@@ -63,7 +63,11 @@ func Run(ctx context.Context, s store.Store, opt Options) (Report, error) {
 	if len(r.Added) > 0 || r.dir && ctx.Err() == nil {
 		// Old chains outlast a time of failures, unless they are its cause.
 		expire := r.KeepFor > 0 && (len(r.Added) > 0 || errors.Is(err, syscall.ENOSPC))
-		if pruneErr := r.tidy(ctx, expire); pruneErr != nil {
+		pruneErr := r.tidy(ctx, expire)
+		if expire && errors.Is(pruneErr, store.ErrRefused) {
+			pruneErr = fmt.Errorf("%w; to let the bucket expire them, leave out --keep-for", pruneErr)
+		}
+		if pruneErr != nil {
 			err = errors.Join(err, fmt.Errorf("old chains remain: %w", pruneErr))
 		}
 	}
@@ -264,8 +268,10 @@ func (r *run) extend(ctx context.Context, c *chain, acrossGap func() error) (err
 	if err != nil {
 		return err
 	}
-	if c.Manifest == nil || c.has(marker) {
-		r.store.Delete(ctx, c.key(marker)) // beside a manifest it means nothing, and the next run tries again
+	// Beside a manifest the marker means nothing. A later run tries again, unless its key may lack the right.
+	mayDelete := r.dir || r.KeepFor > 0
+	if c.Manifest == nil || (c.has(marker) && mayDelete) {
+		r.store.Delete(ctx, c.key(marker))
 	}
 	r.own = c.name
 	r.Added, r.Warnings = append(r.Added, added), append(r.Warnings, added.Warnings...)

@@ -83,7 +83,8 @@ func (b *bucket) explain(doing, name string, err error) error {
 	case codeOf(err) == "NoSuchKey" && doing != "listing": // a store has taken that listing for the name of an object
 		err = fs.ErrNotExist
 	case answered:
-		err = fmt.Errorf("%s answers %s: %s%s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."), b.advice(answer.ErrorCode()))
+		text := fmt.Sprintf("%s answers %s: %s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."))
+		err = answerError{text + b.advice(doing, answer.ErrorCode()), isRefusal(err)}
 	case errors.Is(err, os.ErrDeadlineExceeded), network != nil && network.Timeout():
 		err = fmt.Errorf("%s was silent for %s", at, silence)
 	case errors.As(err, new(*tls.CertificateVerificationError)) && sent:
@@ -94,7 +95,34 @@ func (b *bucket) explain(doing, name string, err error) error {
 	return fmt.Errorf("%s %s: %w", doing, b.Path(name), err)
 }
 
-func (b *bucket) advice(code string) string {
+// An answerError is an error that the store has sent.
+type answerError struct {
+	text    string
+	refused bool
+}
+
+func (e answerError) Error() string        { return e.text }
+func (e answerError) Is(target error) bool { return e.refused && target == ErrRefused }
+
+// isRefusal reports whether err may be the answer of a policy or of a retention. Stores differ in its status.
+func isRefusal(err error) bool {
+	switch statusOf(err) {
+	case http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusPreconditionFailed:
+		return true
+	case http.StatusBadRequest, http.StatusConflict:
+		return mayConcernCondition(err) && !isWriteInFlight(err)
+	}
+	return false
+}
+
+// isWriteInFlight reports whether err is about another write that has not ended yet. Aliyun and Cloudflare use
+// the same status for an object that is locked.
+func isWriteInFlight(err error) bool {
+	isLocked := strings.Contains(codeOf(err), "Immutable") || strings.Contains(codeOf(err), "Locked")
+	return statusOf(err) == http.StatusConflict && !isLocked
+}
+
+func (b *bucket) advice(doing, code string) string {
 	endpoint := aws.ToString(b.client.Options().BaseEndpoint)
 	namesBucket := strings.HasSuffix(strings.TrimRight(endpoint, "/"), "/"+b.name) || strings.Contains(endpoint, "://"+b.name+".")
 	if namesBucket && strings.HasPrefix(code, "NoSuch") {
@@ -106,6 +134,9 @@ func (b *bucket) advice(code string) string {
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken":
 		return " (check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile)"
 	case "AccessDenied":
+		if doing == "writing" && b.encryption.kind == "" {
+			return " (check the key and its rights; if the bucket demands encryption, set " + encryptionVariable + ")"
+		}
 		return " (check the key and its rights)"
 	case "PermanentRedirect", "AuthorizationHeaderMalformed":
 		return " (set AWS_REGION to the bucket's region)"

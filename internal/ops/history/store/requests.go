@@ -4,6 +4,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net/http"
@@ -15,7 +16,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"paddock/internal/security/fips"
 )
+
+// shortestFIPSSecret gives the 112 bits below which the strict FIPS mode panics in HMAC. The signer adds four bytes.
+const shortestFIPSSecret = 10
 
 // A plainSigner signs only the headers that say what is stored, and those that S3 demands. The front ends of
 // Google and Cloudflare change others, such as Accept-Encoding, before the store checks the signature.
@@ -23,6 +29,11 @@ type plainSigner struct{ s3.HTTPSignerV4 }
 
 func (s plainSigner) SignHTTP(ctx context.Context, keys aws.Credentials, r *http.Request, payloadHash, service, region string,
 	now time.Time, options ...func(*v4.SignerOptions)) error {
+	if len(keys.SecretAccessKey) < shortestFIPSSecret {
+		if err := fips.Refuse(fmt.Sprintf("a secret key of fewer than %d characters", shortestFIPSSecret)); err != nil {
+			return err
+		}
+	}
 	// The library names its operation in the query. No store needs that, and Google's may refuse it.
 	query := r.URL.Query()
 	query.Del("x-id")

@@ -12,6 +12,7 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
@@ -30,6 +31,8 @@ func IsURL(name string) bool {
 type bucket struct {
 	client       *s3.Client
 	name, prefix string
+	encryption   encryption
+	onlyAdds     atomic.Bool // the store has refused an upload that might have replaced an object
 }
 
 func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
@@ -43,6 +46,10 @@ func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 		return nil, fmt.Errorf("the settings for %s: %w", url, err)
 	}
 	style, err := addressingStyle()
+	if err != nil {
+		return nil, err
+	}
+	encryption, err := encryptionSetting()
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +70,7 @@ func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 			return nil, err
 		}
 	}
-	return &bucket{client, name, path.Clean("/" + prefix)}, nil
+	return &bucket{client: client, name: name, prefix: path.Clean("/" + prefix), encryption: encryption}, nil
 }
 
 func (b *bucket) key(name string) string { return path.Join(b.prefix, name)[1:] }

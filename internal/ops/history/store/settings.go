@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 )
 
 // styleVariable wins over the profile. Amazon's tools have no such variable, but a container often has no files.
@@ -68,6 +69,35 @@ func styleOfProfile(text, profile string) (style string) {
 		}
 	}
 	return style
+}
+
+// Amazon's tools take these settings only as the flags --sse and --sse-kms-key-id.
+const (
+	encryptionVariable = "AWS_S3_SSE"
+	kmsKeyVariable     = "AWS_S3_SSE_KMS_KEY_ID"
+)
+
+// encryption is what each upload asks of the store. The zero value asks for nothing.
+type encryption struct {
+	kind   types.ServerSideEncryption
+	kmsKey *string
+}
+
+func encryptionSetting() (encryption, error) {
+	e := encryption{kind: types.ServerSideEncryption(os.Getenv(encryptionVariable))}
+	if key := os.Getenv(kmsKeyVariable); key != "" {
+		e.kind, e.kmsKey = cmp.Or(e.kind, types.ServerSideEncryptionAwsKms), &key
+	}
+	switch e.kind {
+	case "", types.ServerSideEncryptionAwsKms, types.ServerSideEncryptionAwsKmsDsse:
+		return e, nil
+	case types.ServerSideEncryptionAes256:
+		if e.kmsKey != nil {
+			return e, fmt.Errorf("%s needs %s=aws:kms", kmsKeyVariable, encryptionVariable)
+		}
+		return e, nil
+	}
+	return e, fmt.Errorf("%s is %q: want AES256, aws:kms or aws:kms:dsse", encryptionVariable, e.kind)
 }
 
 // checkEndpoint does not repeat the endpoint in its error, since a wrong one may contain a key.

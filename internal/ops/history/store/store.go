@@ -23,7 +23,7 @@ type Store interface {
 	// Get opens an object, and returns its Tag. The error wraps fs.ErrNotExist if there is none.
 	Get(ctx context.Context, name string) (r io.ReadCloser, tag string, err error)
 	// Put writes an object and returns its Tag. replaces is the Tag that the object must have now,
-	// Absent or Any. Not every store checks that.
+	// Absent or Any. Not every store checks that. One that forbids overwriting still takes the data that it has.
 	Put(ctx context.Context, name string, data []byte, replaces string) (tag string, err error)
 	// Delete removes an object, if it exists.
 	Delete(ctx context.Context, name string) error
@@ -47,6 +47,9 @@ const (
 
 // ErrChanged means that the condition of a Put does not hold.
 var ErrChanged = errors.New("another backup has written it meanwhile")
+
+// ErrRefused means that the store has understood a request, and does not allow it.
+var ErrRefused = errors.New("the store refuses it")
 
 // Open returns the store at s3://BUCKET/PREFIX, or that in a directory.
 func Open(ctx context.Context, name string) (Store, error) {
