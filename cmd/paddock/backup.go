@@ -21,6 +21,7 @@ import (
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/sys/userdir"
 	"paddock/proto"
 )
 
@@ -47,6 +48,7 @@ to standard output, and the report to standard error.
 
 In S3, and with --every or --keep-for, the target holds chains: full backups with their increments.
 Keys, region and endpoint come from Amazon's variables and files, such as AWS_ENDPOINT_URL.
+AWS_S3_SSE=AES256 or aws:kms asks the store to encrypt, and AWS_S3_SSE_KMS_KEY_ID names the key.
 
 The command asks the server how far its data goes, and fails if the files fall short. A member
 of an ensemble must answer. The command also reads all of DIR, and tries a restore in memory.
@@ -55,7 +57,9 @@ The exit status is 1 if the backup fails, and 2 if the command line is wrong.`,
   paddock backup --from /etc/zookeeper/zoo.cfg s3://backups/zk --every 1h --keep-for 7d
   ssh zk1 paddock backup --from /etc/zookeeper/zoo.cfg - | gzip > zookeeper.tar.gz`,
 		Args: b.check,
-		RunE: func(cmd *cobra.Command, args []string) error { return plainInterrupt(b.run(cmd.Context(), args[0])) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return plainInterrupt(userdir.Explain(b.run(cmd.Context(), args[0])))
+		},
 	}
 	b.from = fromFlag(cmd)
 	connectFlags(cmd, &b.settings)

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/duration"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/web/exporter"
 )
 
@@ -118,7 +119,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 			if last := schedule.Status().LastSuccess; !last.IsZero() {
 				age = time.Since(last).Round(time.Second).String()
 			}
-			log.Error("a run has failed, and will be repeated", "err", err, "last_success_age", age)
+			log.Error("a run has failed, and will be repeated", "err", userdir.Explain(err), "last_success_age", age)
 		}
 		debug.FreeOSMemory() // the process idles beside the server
 	})

@@ -28,6 +28,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/server/admin"
 	"paddock/internal/sys/guard"
+	"paddock/internal/sys/userdir"
 )
 
 // exitError carries an exit status to main, the only function that exits.
@@ -60,6 +61,9 @@ func main() {
 	cmd.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		if begun = dashHint(c, os.Args[1:]) == ""; !begun { // pflag has read -output=x as -o utput=x
 			return errors.New("a long flag has one dash")
+		}
+		if runsServer(c) {
+			userdir.TrustRootsLinks()
 		}
 		return nil
 	}
@@ -103,6 +107,12 @@ func root() *cobra.Command {
 	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), logCommand(), snapshotCommand(), toolkitCommand())
 	cmd.AddCommand(versionCommand())
 	return cmd
+}
+
+// runsServer reports whether cmd is a server, or one of Apache's scripts around it.
+func runsServer(cmd *cobra.Command) bool {
+	path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+	return path == "container" || (strings.HasPrefix(path, "server") && cmd.Name() != "recover")
 }
 
 // explainUsage adds to the error about a command line what its author has probably meant.

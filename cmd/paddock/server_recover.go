@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
@@ -51,7 +52,9 @@ survivors are a quorum. The exit status is then 1.`,
 			if err != nil {
 				return &exitError{2, err}
 			}
-			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, vfs.OS, recovery.DialTCP)
+			// The server must read its list, also in a directory of root's.
+			files := vfs.OSFor(datadir.Files(cfg.DataDir))
+			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, files, recovery.DialTCP)
 			if errors.Is(err, recovery.ErrRuns) {
 				return fmt.Errorf("%w%s", err, whatItKnows(cmd.Context(), cfg.ClientAddr))
 			}

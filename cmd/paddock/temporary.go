@@ -12,6 +12,8 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+
+	"paddock/internal/sys/userdir"
 )
 
 // temporaryDefaults suit tests, and are like those of package zktest. They count as flags, so that
@@ -59,7 +61,7 @@ func runTemporary(cmd *cobra.Command, args []string, f serverFlags) (err error) 
 	if err != nil {
 		return &exitError{3, fmt.Errorf("--temporary cannot create its directory: %w", err)}
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, userdir.RemoveAll(dir)) }()
 	keys := maps.Clone(temporaryDefaults)
 	maps.Copy(keys, f.keys)
 	keys["dataDir"] = dir

@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/znode"
+	"paddock/internal/sys/userdir"
 	"paddock/zk"
 )
 
@@ -36,7 +37,7 @@ func runEdit(ctx context.Context, s *shell, a *arguments) error {
 	}
 	_, err = f.Write(old)
 	if err = cmp.Or(err, f.Close()); err != nil {
-		os.Remove(f.Name())
+		userdir.Remove(f.Name())
 		return err
 	}
 	failed := s.runEditor(f.Name())
@@ -54,7 +55,7 @@ func runEdit(ctx context.Context, s *shell, a *arguments) error {
 	if changed && failed != nil {
 		s.warn("Your text is in %s", f.Name())
 	} else {
-		os.Remove(f.Name())
+		userdir.Remove(f.Name())
 	}
 	if failed != nil {
 		return failed

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"paddock/internal/sys/memlimit"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -83,7 +84,8 @@ func writeFile(name string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(name); err != nil || info.Mode().IsRegular() {
 		return vfs.ReplaceFileBy(vfs.OS, name, 0o600, write)
 	}
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600) // a rename would replace the link, pipe or device
+	// A rename would replace the link, pipe or device.
+	f, err := userdir.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

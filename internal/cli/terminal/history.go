@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"paddock/internal/sys/userdir"
 )
 
 // historyLines is how many lines of earlier runs an editor recalls.
@@ -25,7 +27,7 @@ func (h HistoryFile) Load() ([]string, error) {
 	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 	latest := lines[max(0, len(lines)-historyLines):]
 	if err == nil && len(lines) >= 2*historyLines {
-		err = os.WriteFile(string(h), []byte(strings.Join(latest, "\n")+"\n"), 0o600)
+		err = userdir.WriteFile(string(h), []byte(strings.Join(latest, "\n")+"\n"), 0o600)
 	}
 	for i, entry := range latest {
 		latest[i] = strings.ReplaceAll(entry, "\r", "\n")
@@ -38,7 +40,7 @@ func (h HistoryFile) Append(line string) error {
 	if h == "" {
 		return nil
 	}
-	f, err := os.OpenFile(string(h), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := userdir.OpenFile(string(h), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}

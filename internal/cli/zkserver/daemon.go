@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/sys/userdir"
 )
 
 const (
@@ -89,7 +90,7 @@ func (in *Instance) launch(cmd *exec.Cmd) error {
 		in.removePID(0)
 		return err
 	}
-	if err := os.WriteFile(in.pidFile, []byte(strconv.Itoa(cmd.Process.Pid)), 0o644); err != nil {
+	if err := userdir.WriteFile(in.pidFile, []byte(strconv.Itoa(cmd.Process.Pid)), 0o644); err != nil {
 		cmd.Process.Kill() // Stop could not find it
 		cmd.Wait()
 		in.say("FAILED TO WRITE PID")
@@ -174,7 +175,7 @@ func (in *Instance) removePID(pid int) error {
 	if now, _ := in.readPID(); now != pid || in.pidFile == os.DevNull {
 		return nil
 	}
-	if err := os.Remove(in.pidFile); !errors.Is(err, os.ErrNotExist) {
+	if err := userdir.Remove(in.pidFile); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -187,10 +188,10 @@ func (in *Instance) outFile() string {
 
 // create opens a file for writing. It creates the file and its directory if necessary.
 func create(name string, flag int) (*os.File, error) {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := userdir.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
-	return os.OpenFile(name, os.O_WRONLY|os.O_CREATE|flag, 0o644)
+	return userdir.OpenFile(name, os.O_WRONLY|os.O_CREATE|flag, 0o644)
 }
 
 // tail returns the last five lines of a file that come after an offset.

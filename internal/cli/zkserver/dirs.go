@@ -17,6 +17,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -130,7 +131,7 @@ func (in *Instance) moment(m past.Moment) fmt.Stringer {
 // recreate replaces the directories with empty ones, and marks them as a new database.
 func (in *Instance) recreate() error {
 	for _, d := range in.dirs() {
-		if err := errors.Join(os.RemoveAll(d.files()), os.RemoveAll(datadir.MyIDPath(d.path))); err != nil {
+		if err := errors.Join(userdir.RemoveAll(d.files()), userdir.RemoveAll(datadir.MyIDPath(d.path))); err != nil {
 			return err
 		}
 	}

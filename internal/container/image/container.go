@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -89,7 +90,7 @@ func writeID(env func(string) string) error {
 	}
 	file := datadir.MyIDPath(DataDir(env))
 	if info, err := os.Stat(file); err == nil && info.Size() == 0 && given != "" {
-		_ = os.Remove(file) // what a mount of that file leaves behind; if it stays, the server reports it
+		_ = userdir.Remove(file) // what a mount of that file leaves behind; if it stays, the server reports it
 	}
 	if err := create(file, fmt.Sprintln(id), 0o644); err != nil {
 		return err
@@ -146,7 +147,7 @@ func create(file, text string, perm fs.FileMode) error {
 }
 
 func write(file, text string, perm fs.FileMode) error {
-	err := os.MkdirAll(filepath.Dir(file), 0o755)
+	err := userdir.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
 		err = vfs.ReplaceFile(vfs.OS, file, []byte(text), perm)
 	}

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/data/datadir"
 	"paddock/internal/security/owner"
+	"paddock/internal/sys/userdir"
 )
 
 // checkWritable refuses directories of another user in which this one cannot create a file. The server
@@ -31,7 +32,7 @@ func (s *Setup) checkWritable(cfg *config.Config) error {
 		}
 		if err == nil {
 			probe.Close()
-			_ = os.Remove(probe.Name()) // no server reads it
+			_ = userdir.Remove(probe.Name()) // no server reads it
 		}
 	}
 	return nil

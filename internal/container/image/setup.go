@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/container/kube"
+	"paddock/internal/sys/userdir"
 )
 
 // A Setup is a container's environment. The variables of bitnami's and Confluent's images are
@@ -141,7 +142,7 @@ func (s *Setup) Refuse(reason error) error {
 	if !s.wrote {
 		return reason
 	}
-	return errors.Join(reason, os.Remove(ConfigFile(s.Get)))
+	return errors.Join(reason, userdir.Remove(ConfigFile(s.Get)))
 }
 
 // Defaults returns the keys that apply unless zoo.cfg sets them. Those of security are among

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -83,29 +84,31 @@ func (m Mailbox) Read() Mail {
 // Post replaces the request. If restore is not nil, it must restore a backup into the data directory that it gets.
 func (m Mailbox) Post(r Request, restore func(dataDir string) error) error {
 	draft := Mailbox(m + ".tmp")
-	defer os.RemoveAll(string(draft))
+	defer userdir.RemoveAll(string(draft))
 	if err := draft.fill(r, restore); err != nil {
 		return err
-	}
-	if err := vfs.ChownLike(string(draft), ServerNotePath(filepath.Dir(string(m)))); err != nil {
-		return fmt.Errorf("run this command as the server's user: %w", err)
 	}
 	if err := m.Withdraw(); err != nil {
 		return err
 	}
-	return os.Rename(string(draft), string(m))
+	return userdir.Rename(string(draft), string(m))
 }
 
 func (m Mailbox) fill(r Request, restore func(dataDir string) error) error {
-	err := os.RemoveAll(string(m))
+	// The server may use the volume as a member of its group.
+	forServer := userdir.Writer{Like: ServerNotePath(filepath.Dir(string(m)))}
+	if err := forServer.CheckUser(); err != nil {
+		return fmt.Errorf("run this command as the server's user: %w", err)
+	}
+	err := userdir.RemoveAll(string(m))
 	if err == nil {
-		err = os.Mkdir(string(m), 0o700)
+		err = forServer.Mkdir(string(m), 0o700)
 	}
 	if err != nil {
 		return fmt.Errorf("run this command in the server's container: %w", err)
 	}
 	ids, _ := json.Marshal(r.Gone) // numbers cannot fail
-	if err := os.WriteFile(m.path(goneFile), ids, 0o600); err != nil {
+	if err := userdir.WriteFile(m.path(goneFile), ids, 0o600); err != nil {
 		return err
 	}
 	if r.DryRun {
@@ -119,25 +122,25 @@ func (m Mailbox) fill(r Request, restore func(dataDir string) error) error {
 	if err := restore(string(m)); err != nil {
 		return err
 	}
-	return os.MkdirAll(m.path(Version2), 0o700) // a dry run restores nothing
+	return userdir.MkdirAll(m.path(Version2), 0o700) // a dry run restores nothing
 }
 
 // Touch shows the server that the command still runs.
 func (m Mailbox) Touch() {
-	_ = os.Chtimes(string(m), time.Time{}, time.Now()) // after a failure, the request times out
+	_ = userdir.SetTime(string(m), time.Now()) // after a failure, the request times out
 }
 
 // Withdraw removes the request, if there is one, in a single step. A request that is half removed has
 // a fresh time, and may lack its answer and its plan. The server would take it for a new one, and obey.
 func (m Mailbox) Withdraw() error {
 	old := string(m) + ".old"
-	if err := os.RemoveAll(old); err != nil {
+	if err := userdir.RemoveAll(old); err != nil {
 		return err
 	}
-	if err := os.Rename(string(m), old); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := userdir.Rename(string(m), old); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	_ = os.RemoveAll(old) // the server may just be writing an answer; the next run tries again
+	_ = userdir.RemoveAll(old) // the server may just be writing an answer; the next run tries again
 	return nil
 }
 
@@ -150,7 +153,7 @@ func (m Mailbox) Result() (refusal, plan string, err error) {
 
 // WritePlan writes the result of a dry run.
 func (m Mailbox) WritePlan(plan string) error {
-	return os.WriteFile(m.path(planFile), []byte(plan), 0o600)
+	return userdir.WriteFile(m.path(planFile), []byte(plan), 0o600)
 }
 
 // WriteWaits sets Mail.Waits.
@@ -179,7 +182,7 @@ func InstallData(staged, dataDir, logDir string) error {
 	// The server was empty. But it may have found a leader while it stopped, so its files stay.
 	for _, dir := range []string{logDir, dataDir} {
 		aside := filepath.Join(dir, fmt.Sprint(beforeRecoverName, time.Now().UnixNano()))
-		if err := os.Rename(Files(dir), aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := userdir.Rename(Files(dir), aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -192,14 +195,14 @@ func InstallData(staged, dataDir, logDir string) error {
 		return err
 	}
 	if !os.SameFile(logs, data) { // without this directory, the next start is a LogDiskMissing
-		if err := os.Mkdir(Files(logDir), 0o755); err != nil {
+		if err := userdir.Mkdir(Files(logDir), 0o755); err != nil {
 			return err
 		}
 		if err := vfs.OS.SyncDir(logDir); err != nil {
 			return err
 		}
 	}
-	if err := os.Rename(Files(staged), Files(dataDir)); err != nil {
+	if err := userdir.Rename(Files(staged), Files(dataDir)); err != nil {
 		return err
 	}
 	return vfs.OS.SyncDir(dataDir)

@@ -4,11 +4,13 @@ package datadir
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -60,7 +62,7 @@ func (r Record) WriteBeside(confDir string) error {
 
 // WriteIn writes the file of In. Several servers may share the directory, so there is no temporary file.
 func (r Record) WriteIn(recordDir string) error {
-	if err := os.WriteFile(r.In(recordDir), []byte(r.text), 0o644); err != nil {
+	if err := userdir.WriteFile(r.In(recordDir), []byte(r.text), 0o644); err != nil {
 		return err
 	}
 	return vfs.OS.SyncDir(recordDir)
@@ -68,11 +70,12 @@ func (r Record) WriteIn(recordDir string) error {
 
 // ProbeRecordDir returns an error if WriteIn would fail.
 func ProbeRecordDir(recordDir string) error {
-	probe, err := os.CreateTemp(recordDir, ".probe")
+	name := filepath.Join(recordDir, ".probe"+rand.Text())
+	probe, err := userdir.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
 	closeErr := probe.Close()
-	removeErr := os.Remove(probe.Name())
+	removeErr := userdir.Remove(probe.Name())
 	return cmp.Or(closeErr, removeErr)
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -29,7 +30,7 @@ func (n ServerNote) Post() (withdraw func()) {
 	n.LogDir, _ = filepath.Abs(n.LogDir)
 	text, _ := json.Marshal(n)
 	path := ServerNotePath(n.DataDir)
-	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil {
+	if err := userdir.WriteFile(path, append(text, '\n'), 0o644); err != nil {
 		return func() {}
 	}
 	return dirlock.Hold(path)
@@ -58,12 +59,12 @@ func ReadServerNote(dir string) (n ServerNote, here bool) {
 // ForgetServerNote removes the note of a directory that gets other data. It names the logs of the earlier
 // data, which a start would miss.
 func ForgetServerNote(dataDir string) {
-	_ = os.Remove(ServerNotePath(dataDir)) // a start that refuses says how to remove it
+	_ = userdir.Remove(ServerNotePath(dataDir)) // a start that refuses says how to remove it
 }
 
 // GiveUpLogs removes the traces of lost logs, so that the next start goes on from the snapshots.
 func GiveUpLogs(dataDir, logDir string) error {
-	if err := os.MkdirAll(Files(logDir), 0o755); err != nil {
+	if err := userdir.MkdirAll(Files(logDir), 0o755); err != nil {
 		return err
 	}
 	return removeIfThere(vfs.OS, ServerNotePath(dataDir))

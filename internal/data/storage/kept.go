@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -216,7 +217,7 @@ func (s *Store) share(f File, dir string, mayLink bool) error {
 	if free, err := s.fs.Free(dir); err == nil && free < f.Size+logRoom {
 		return fmt.Errorf("%s has no room for a copy of %s", dir, filepath.Base(f.Path))
 	}
-	in, err := vfs.Open(s.countedFS(), f.Path)
+	in, err := s.countedFS().OpenFile(f.Path, userdir.ForCopy, 0)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"paddock/internal/sys/userdir"
 )
 
 // Rotation says where a log file is and how much of it is kept.
@@ -86,10 +88,10 @@ func (f *File) fitting(p []byte) []byte {
 }
 
 func (f *File) append(p []byte) (int, error) {
-	if err := os.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
+	if err := userdir.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
 		return 0, err
 	}
-	file, err := os.OpenFile(f.Path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	file, err := userdir.OpenFile(f.Path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 	if err != nil {
 		return 0, err
 	}
@@ -107,7 +109,7 @@ func (f *File) rotate() error {
 		}
 	}
 	for i := free; i > 0; i-- {
-		if err := os.Rename(f.numbered(i-1), f.numbered(i)); err != nil {
+		if err := userdir.Rename(f.numbered(i-1), f.numbered(i)); err != nil {
 			return err
 		}
 	}

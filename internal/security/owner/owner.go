@@ -24,6 +24,7 @@ import (
 
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/sock"
+	"paddock/internal/sys/userdir"
 )
 
 // Header is the field of an HTTP request that has the token.
@@ -56,12 +57,12 @@ func Prove(dataDir string, c net.Conn) (token string, withdraw func(), err error
 	token = rand.Text()
 	path := proofPath(dataDir, token, c.LocalAddr(), c.RemoteAddr())
 	// The file is readable, so that a copy of the directory does not fail.
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := userdir.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return "", nil, fmt.Errorf("this user cannot create a file in %s: %w", filepath.Dir(path), errors.Unwrap(err))
 	}
 	f.Close()
-	return token, func() { os.Remove(path) }, nil
+	return token, func() { userdir.Remove(path) }, nil
 }
 
 // A Verifier checks proofs for one server. It is safe for concurrent use.
@@ -97,6 +98,6 @@ func (v Verifier) Verify(token string, c net.Conn) bool {
 	if err != nil || !slices.Contains(v.users, user) {
 		return false
 	}
-	_ = os.Remove(path) // if that fails, the client removes the file
+	_ = userdir.Remove(path) // if that fails, the client removes the file
 	return true
 }

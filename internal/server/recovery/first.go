@@ -5,13 +5,13 @@ package recovery
 import (
 	"context"
 	"log/slog"
-	"os"
 	"runtime/debug"
 	"time"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -45,7 +45,7 @@ func (f *FirstRestore) BesideMember(ctx context.Context, health func() ensemble.
 	for {
 		poll(ctx, func() bool { return due() || health().Serving })
 		if ctx.Err() != nil || health().Serving {
-			_ = os.RemoveAll(f.staging()) // it only takes room
+			_ = userdir.RemoveAll(f.staging()) // it only takes room
 			return false
 		}
 		if f.stage(ctx, due) && due() {
@@ -58,7 +58,7 @@ func (f *FirstRestore) BesideMember(ctx context.Context, health func() ensemble.
 func (f *FirstRestore) stage(ctx context.Context, due func() bool) bool {
 	for pause := firstPause; ctx.Err() == nil && due(); pause = min(2*pause, longestPause) {
 		f.Log.Info("this is the first start: restoring the backup")
-		err := os.RemoveAll(f.staging())
+		err := userdir.RemoveAll(f.staging())
 		if err == nil {
 			err = f.Restore(ctx, f.staging())
 		}
@@ -82,12 +82,12 @@ func (f *FirstRestore) Install() error {
 		return err
 	}
 	defer unlock()
-	defer os.RemoveAll(f.staging())
+	defer userdir.RemoveAll(f.staging())
 	if !datadir.Inspect(vfs.OS, f.DataDir, f.LogDir).Unused() {
 		f.Log.Warn("the backup is not used, since this server has got data meanwhile")
 		return nil
 	}
-	if err := os.MkdirAll(f.LogDir, 0o755); err != nil {
+	if err := userdir.MkdirAll(f.LogDir, 0o755); err != nil {
 		return err
 	}
 	return datadir.InstallData(f.staging(), f.DataDir, f.LogDir)

@@ -16,9 +16,11 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -110,6 +112,10 @@ func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unl
 	if address := answersAt(ctx, dial, self); address != "" { // Apache's server takes no lock
 		return nil, fmt.Errorf("%w, and answers at %s. Stop it first", ErrRuns, address)
 	}
+	forServer := userdir.Writer{Like: datadir.Files(cfg.DataDir)}
+	if err := forServer.CheckUser(); err != nil && !dryRun {
+		return nil, fmt.Errorf("run this command as the server's user: %w", err)
+	}
 	lockFile := filepath.Join(cfg.DataDir, dirlock.Name)
 	_, err = os.Stat(lockFile)
 	if dryRun && err != nil {
@@ -119,7 +125,6 @@ func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unl
 	if err != nil {
 		return nil, fmt.Errorf("%w. Stop the server first", err)
 	}
-	_ = giveToServer(lockFile, cfg.DataDir) // a server that may not write this file locks another
 	return unlock, nil
 }
 

@@ -114,7 +114,6 @@ func isIn(c *quorum.Config) func(id int64) bool {
 
 // request records that the list goes on in the place of the former members. It may be repeated.
 func (s *survivor) request(files vfs.FS, former *quorum.Config) error {
-	files = serversFiles{files, s.cfg.DataDir}
 	// The note comes first, since it keeps the former members for a second attempt.
 	if s.note.Served {
 		err := datadir.WriteLineage(files, datadir.Files(s.cfg.DataDir), s.requestNote(former))

@@ -13,6 +13,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
+	"paddock/internal/sys/userdir"
 	"paddock/proto"
 )
 
@@ -115,7 +116,7 @@ func (s *Snapshotter) take(open func() *tree.Snapshot, covered func(proto.Zxid) 
 	}
 	// The tree is the same as before. If no log has its zxid, as after a restore, only the file's time dates it.
 	if path == last && old != nil && !s.foreign {
-		os.Chtimes(path, old.ModTime(), old.ModTime())
+		userdir.SetTime(path, old.ModTime())
 	}
 	s.foreign, s.written = false, zxid
 	s.store.Meters().Snapshot.Took(time.Since(start))

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"paddock/internal/sys/userdir"
 )
 
 // The lock files, which Apache's server ignores. Name is next to version-2, and
@@ -52,8 +54,12 @@ func Lock(dir string) (unlock func(), err error) {
 	case err == nil:
 		err = l.share(inner)
 	case errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS):
+		refusal := err
 		if err = l.share(outer); err == nil {
 			err = l.take(inner, os.O_RDWR|os.O_CREATE)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // a backup has no version-2
+			err = refusal
 		}
 	}
 	if err != nil {
@@ -95,7 +101,7 @@ func (l *fileLocks) share(path string) error {
 }
 
 func (l *fileLocks) lock(path string, flag, how int) (*os.File, error) {
-	f, err := os.OpenFile(path, flag, 0o644)
+	f, err := userdir.OpenFile(path, flag, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("data directory cannot be locked: %w", err)
 	}

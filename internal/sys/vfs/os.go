@@ -7,10 +7,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"paddock/internal/sys/userdir"
 )
 
-// OS is the operating system's file system.
+// OS is the operating system's file system. It writes through package userdir.
 var OS FS = osFS{}
+
+// OSFor is like OS, but what root creates belongs to the owner of the file like, in any directory.
+func OSFor(like string) FS { return osFS{userdir.Writer{Like: like}} }
 
 // Abs returns the absolute form of a path for a message, or the path itself if there is none.
 func Abs(path string) string {
@@ -18,19 +23,19 @@ func Abs(path string) string {
 	return cmp.Or(abs, path)
 }
 
-type osFS struct{}
+type osFS struct{ writer userdir.Writer }
 
-func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	f, err := openFile(name, flag, perm)
+func (o osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
+	f, err := o.openFile(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
 	return osFile{f}, nil
 }
 
-func (osFS) MkdirAll(name string, perm fs.FileMode) error { return os.MkdirAll(name, perm) }
+func (o osFS) MkdirAll(name string, perm fs.FileMode) error { return o.writer.MkdirAll(name, perm) }
 
-func (osFS) Link(oldName, newName string) error { return os.Link(oldName, newName) }
+func (osFS) Link(oldName, newName string) error { return userdir.Link(oldName, newName) }
 
 func (osFS) Stat(name string) (Info, error) {
 	st, err := os.Stat(name)

@@ -44,23 +44,3 @@ func TestDatasyncErrors(t *testing.T) {
 		f.Close()
 	}
 }
-
-func TestChownLike(t *testing.T) {
-	model, tree := t.TempDir(), t.TempDir()
-	if os.Chown(model, 4321, 4322) != nil {
-		t.Skip("it needs root")
-	}
-	file := tree + "/file"
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := ChownLike(tree, model); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{tree, file} {
-		var stat syscall.Stat_t
-		if err := syscall.Stat(name, &stat); err != nil || stat.Uid != 4321 || stat.Gid != 4322 {
-			t.Errorf("%s belongs to %d:%d: %v", name, stat.Uid, stat.Gid, err)
-		}
-	}
-}

@@ -18,9 +18,6 @@ import (
 // ForSync is the least access with which an open file can be synced. FlushFileBuffers needs the right to write.
 const ForSync = os.O_RDWR
 
-// ChownLike does nothing: new files get their rights from their directory.
-func ChownLike(_, _ string) error { return nil }
-
 // NoRoom reports whether err means a full disk or an exceeded disk quota.
 func NoRoom(err error) bool {
 	switch code, _ := errors.AsType[syscall.Errno](err); code {
@@ -32,7 +29,7 @@ func NoRoom(err error) bool {
 
 // openFile lets others remove or rename a file while it is read, which os.OpenFile does not. A purge
 // may remove a log that is being sent to a learner, or printed.
-func openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
+func (osFS) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	if flag != os.O_RDONLY {
 		return os.OpenFile(name, flag, perm)
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"paddock/internal/sys/userdir"
 )
 
 // Scratch returns an empty file in TMPDIR that is gone when it is closed or the process ends, however it ends.
@@ -15,9 +17,9 @@ func Scratch() (*os.File, error) {
 	if runtime.GOOS == "windows" {
 		flag |= 0x04000000 // FILE_FLAG_DELETE_ON_CLOSE
 	}
-	f, err := os.OpenFile(filepath.Join(os.TempDir(), "paddock-"+rand.Text()), flag, 0o600)
+	f, err := userdir.OpenFile(filepath.Join(os.TempDir(), "paddock-"+rand.Text()), flag, 0o600)
 	if err == nil {
-		os.Remove(f.Name()) // Windows refuses
+		userdir.Remove(f.Name()) // Windows refuses
 	}
 	return f, err
 }

@@ -13,6 +13,7 @@ import (
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -63,7 +64,7 @@ func setAside(from *past.Files, dataDir, logDir string) error {
 	for _, group := range [][2]string{{logDir, "/log.*"}, {dataDir, "/*Epoch"}, {dataDir, "/snapshot.*"}} {
 		names, _ := fs.Glob(os.DirFS(group[0]), versionDir+group[1])
 		for _, name := range names {
-			if err := os.Remove(filepath.Join(group[0], name)); err != nil {
+			if err := userdir.Remove(filepath.Join(group[0], name)); err != nil {
 				return err
 			}
 		}

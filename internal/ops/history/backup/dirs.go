@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"paddock/internal/data/datadir"
-	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -49,24 +49,10 @@ func makeDir(dir string) error {
 	if err := makeDir(parent); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o700); err != nil {
+	if err := userdir.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	return disk.SyncDir(parent)
-}
-
-// keepOwners gives what a restore has written into a server's directories to their owners.
-// After a restore by root, the server's user could not read the files otherwise.
-func keepOwners(from *past.Files, dirs []string) {
-	for _, dir := range dirs {
-		for _, name := range []string{versionDir, datadir.ReplacedDir} {
-			written := filepath.Join(dir, name)
-			err := vfs.ChownLike(written, dir)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				from.Warnf("give %s to the server's user: %v", written, err)
-			}
-		}
-	}
 }
 
 var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")

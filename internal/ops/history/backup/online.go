@@ -18,6 +18,7 @@ import (
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -50,7 +51,7 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 	var path string
 	dir, err := os.MkdirTemp("", "paddock-restore-")
 	if err == nil {
-		defer os.RemoveAll(dir)
+		defer userdir.RemoveAll(dir)
 		path, err = WriteSnapshot(ctx, state.Tree, z, dir, progress.Or(from.Progress))
 	}
 	if state.Close(); err != nil { // the server needs the memory

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/sys/dirlock"
 )
 
 func TestRestoreByRootKeepsTheOwner(t *testing.T) {
@@ -26,8 +25,7 @@ func TestRestoreByRootKeepsTheOwner(t *testing.T) {
 		must(t, err)
 		info, err := os.Lstat(path)
 		must(t, err)
-		// Any user can take the lock.
-		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != server && info.Name() != dirlock.Name {
+		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != server {
 			t.Errorf("%s belongs to user %d", path, owner)
 		}
 		return nil

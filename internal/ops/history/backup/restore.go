@@ -21,6 +21,7 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/userdir"
 	"paddock/proto"
 )
 
@@ -98,9 +99,8 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	if dryRun {
 		return r, nil
 	}
-	defer keepOwners(from, dirs)
 	stage := filepath.Join(dataDir, "tmp-restore")
-	defer os.RemoveAll(stage)
+	defer userdir.RemoveAll(stage)
 	path, err := WriteSnapshot(ctx, state.Tree, z, stage, progress.Or(from.Progress))
 	if err == nil && r.Replaced {
 		err = setAside(from, dataDir, logDir)

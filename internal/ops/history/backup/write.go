@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -53,7 +54,7 @@ func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) erro
 }
 
 // setTime ignores a failure. A file that seems younger only makes a restore refuse more times.
-func setTime(path string, t time.Time) { os.Chtimes(path, t, t) }
+func setTime(path string, t time.Time) { userdir.SetTime(path, t) }
 
 func removeStaged(fsys vfs.FS, dir string) {
 	infos, _ := fsys.ReadDir(dir) // the next run tries again

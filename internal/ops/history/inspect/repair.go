@@ -15,6 +15,7 @@ import (
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -153,7 +154,7 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		err = nil
 	}
 	if err = cmp.Or(s.flaw, err); err == nil { // a new digest would hide the flaw
-		err = os.Mkdir(dir, 0o700)
+		err = userdir.Mkdir(dir, 0o700)
 	}
 	if err != nil {
 		return past.Summary{}, err
@@ -163,7 +164,7 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		err = vfs.WithoutDirSync(vfs.OS, func(string, error) {}).SyncDir(filepath.Join(dir, ".."))
 	}
 	if err != nil {
-		os.RemoveAll(dir)
+		userdir.RemoveAll(dir)
 	}
 	return s.Summary(), err
 }

@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -39,7 +40,7 @@ func (d Dir) Get(_ context.Context, name string) (io.ReadCloser, string, error) 
 }
 
 func (d Dir) Put(_ context.Context, name string, data []byte, _ string) (string, error) {
-	if err := os.MkdirAll(d.Path(path.Dir(name)), 0o700); err != nil {
+	if err := userdir.MkdirAll(d.Path(path.Dir(name)), 0o700); err != nil {
 		return "", err
 	}
 	if err := vfs.ReplaceFile(disk, d.Path(name), data, 0o600); err != nil {
@@ -50,9 +51,9 @@ func (d Dir) Put(_ context.Context, name string, data []byte, _ string) (string,
 
 // Delete also removes a folder with its last object, as S3 does.
 func (d Dir) Delete(_ context.Context, name string) error {
-	err := os.Remove(d.Path(name))
+	err := userdir.Remove(d.Path(name))
 	if folder := path.Dir(name); folder != "." {
-		os.Remove(d.Path(folder)) // fails unless it is empty
+		userdir.Remove(d.Path(folder)) // fails unless it is empty
 	}
 	return unlessMissing(err)
 }

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package userdir changes files as package os does, and makes that safe for root in another user's directory
+// (docs/reference/conventions.md#commands-that-root-runs). All of the program's writes go through it.
+//
+// What root creates there belongs to the directory's user, who could otherwise not go on with the files.
+// Root follows a link of that user only to a place where the user could write, or else the user could make
+// root overwrite any file. Both hold while the user changes the directory during a call.
+//
+// For other users than root, and on Windows, the functions are those of package os.
+package userdir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+)
+
+// Warn gets the first refusal to change an owner. A program may replace it before it writes.
+var Warn = func(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
+
+// ErrUnsafe means that a name leads to a place where the user who controls the name could not write.
+var ErrUnsafe = errors.New("root does not write there for that user")
+
+var trustsRootsLinks atomic.Bool
+
+// TrustRootsLinks makes this process follow each link that belongs to root. It is for a server that runs as root:
+// Apache's archive unpacks as some user's, and root then links its data and logs to other disks.
+func TrustRootsLinks() { trustsRootsLinks.Store(true) }
+
+// A Writer creates files for a user. The zero value creates them for the user of their directory.
+type Writer struct {
+	// Like is a file whose owner gets what is created, unless that is root or the file is missing.
+	Like string
+}
+
+// OpenFile is like os.OpenFile.
+func OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
+	return Writer{}.OpenFile(name, flag, perm)
+}
+
+// WriteFile is like os.WriteFile.
+func WriteFile(name string, data []byte, perm fs.FileMode) error {
+	f, err := OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, perm)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	return cmp.Or(err, f.Close())
+}
+
+// Mkdir is like os.Mkdir.
+func Mkdir(name string, perm fs.FileMode) error { return Writer{}.Mkdir(name, perm) }
+
+// MkdirAll is like os.MkdirAll.
+func MkdirAll(name string, perm fs.FileMode) error { return Writer{}.MkdirAll(name, perm) }
+
+// MkdirAll is like os.MkdirAll.
+func (w Writer) MkdirAll(name string, perm fs.FileMode) error {
+	if os.Geteuid() != 0 {
+		return os.MkdirAll(name, perm)
+	}
+	if isDir(name) {
+		return nil
+	}
+	// filepath.Dir would cancel a link against a ".." after it.
+	parent, _ := filepath.Split(trimSlashes(name))
+	if _, err := os.Stat(parent); parent != "" && errors.Is(err, fs.ErrNotExist) {
+		if err := w.MkdirAll(parent, perm); err != nil {
+			return err
+		}
+	}
+	err := w.Mkdir(name, perm)
+	if errors.Is(err, fs.ErrExist) && isDir(name) { // another process was faster
+		return nil
+	}
+	return err
+}
+
+func isDir(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+func trimSlashes(name string) string {
+	for len(name) > 1 && name[len(name)-1] == '/' {
+		name = name[:len(name)-1]
+	}
+	return name
+}
