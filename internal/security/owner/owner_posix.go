@@ -5,21 +5,20 @@
 package owner
 
 import (
-	"io/fs"
 	"os"
 	"strconv"
 	"syscall"
+	"time"
 )
 
 func trustedUsers() []string { return []string{"0", strconv.Itoa(os.Geteuid())} }
 
-// ownerOf returns the number of a file's user.
-func ownerOf(path string) (string, error) {
+// ownerAndTime returns the number of a file's user, and the time of its modification. Both come from
+// one call, because another user could exchange the file between two.
+func ownerAndTime(path string) (user string, modified time.Time, err error) {
 	info, err := os.Lstat(path)
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
-	return strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Uid), 10), nil
+	return strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Uid), 10), info.ModTime(), nil
 }
-
-func hasOtherNames(info fs.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink > 1 }

@@ -8,9 +8,11 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
+	"time"
+
+	"paddock/internal/sys/userdir"
 )
 
 // ends is a connection as one of its ends sees it.
@@ -65,23 +67,28 @@ func TestWhatProvesNothing(t *testing.T) {
 		conn        ends
 	}
 	for name, spoil := range map[string]func(*testing.T, *attempt){
-		"no token":                 func(_ *testing.T, a *attempt) { a.token = "" },
-		"another token":            func(_ *testing.T, a *attempt) { a.token += "A" },
-		"another connection":       func(_ *testing.T, a *attempt) { a.conn.peer = "127.0.0.1:40001" },
-		"another port":             func(_ *testing.T, a *attempt) { a.conn.own = "127.0.0.1:8081" },
-		"another server's files":   func(t *testing.T, a *attempt) { a.Verifier = NewVerifier(newDataDir(t)) },
-		"the file of another user": func(_ *testing.T, a *attempt) { a.users = []string{"somebody else"} },
-		"a withdrawn proof":        func(t *testing.T, a *attempt) { must(t, os.Remove(a.path)) },
-		"a renamed snapshot":       func(t *testing.T, a *attempt) { must(t, os.WriteFile(a.path, []byte("data"), 0o644)) },
+		"no token":                      func(_ *testing.T, a *attempt) { a.token = "" },
+		"another token":                 func(_ *testing.T, a *attempt) { a.token += "A" },
+		"another connection":            func(_ *testing.T, a *attempt) { a.conn.peer = "127.0.0.1:40001" },
+		"another port":                  func(_ *testing.T, a *attempt) { a.conn.own = "127.0.0.1:8081" },
+		"another server's files":        func(t *testing.T, a *attempt) { a.Verifier = NewVerifier(newDataDir(t)) },
+		"the file of another user":      func(_ *testing.T, a *attempt) { a.users = []string{"somebody else"} },
+		"a withdrawn proof":             func(t *testing.T, a *attempt) { must(t, os.Remove(a.path)) },
+		"a proof from before the start": func(_ *testing.T, a *attempt) { a.Verifier = NewVerifier(a.DataDir) },
+		"a renamed empty file of the server": func(t *testing.T, a *attempt) {
+			empty := filepath.Join(a.DataDir, "initialize")
+			must(t, os.WriteFile(empty, nil, 0o644))
+			must(t, os.Rename(empty, a.path))
+		},
+		"the renamed proof of another connection": func(t *testing.T, a *attempt) {
+			a.conn.peer = "127.0.0.1:40001"
+			must(t, os.Rename(a.path, proofFor(a.DataDir, a.token, a.conn.RemoteAddr(), a.conn.LocalAddr()).path))
+		},
 		"a host that shares the files": func(t *testing.T, a *attempt) {
 			a.conn = ends{own: "192.0.2.1:8080", peer: "192.0.2.2:40000"}
-			must(t, os.Rename(a.path, proofPath(a.DataDir, a.token, a.conn.RemoteAddr(), a.conn.LocalAddr())))
-		},
-		"a link to a file of the server": func(t *testing.T, a *attempt) {
-			if runtime.GOOS == "windows" {
-				t.Skip("only a user who may change a file can link to it")
-			}
-			must(t, os.Link(a.path, filepath.Join(a.DataDir, "initialize")))
+			p := proofFor(a.DataDir, a.token, a.conn.RemoteAddr(), a.conn.LocalAddr())
+			must(t, os.Rename(a.path, p.path))
+			must(t, userdir.SetTime(p.path, p.modified))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,12 +96,25 @@ func TestWhatProvesNothing(t *testing.T) {
 			var err error
 			a.token, _, err = Prove(a.DataDir, atClient)
 			must(t, err)
-			a.path = proofPath(a.DataDir, a.token, atClient.LocalAddr(), atClient.RemoteAddr())
+			a.path = proofFor(a.DataDir, a.token, atClient.LocalAddr(), atClient.RemoteAddr()).path
 			spoil(t, &a)
 			if a.Verify(a.token, a.conn) {
 				t.Error("it is accepted")
 			}
 		})
+	}
+}
+
+func TestAProofCountsWhereTimesAreCoarse(t *testing.T) {
+	for name, unit := range map[string]time.Duration{"NTFS": 100, "exFAT": 10 * time.Millisecond, "FAT": 2 * time.Second} {
+		v := NewVerifier(newDataDir(t))
+		token, _, err := Prove(v.DataDir, atClient)
+		must(t, err)
+		p := proofFor(v.DataDir, token, atClient.LocalAddr(), atClient.RemoteAddr())
+		must(t, userdir.SetTime(p.path, p.modified.Truncate(unit)))
+		if !v.Verify(token, atServer) {
+			t.Errorf("%s: the proof is refused", name)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ package owner
 import (
 	"io/fs"
 	"os"
+	"time"
 
 	"golang.org/x/sys/windows"
 )
@@ -19,14 +20,24 @@ func trustedUsers() []string {
 	return users
 }
 
-// ownerOf returns the SID of a file's owner. The right to create the file would prove too little:
-// by default, every user has that right below C:\ProgramData.
-func ownerOf(path string) (string, error) {
+// ownerAndTime returns the SID of a file's owner, and the time of its modification.
+func ownerAndTime(path string) (user string, modified time.Time, err error) {
 	f, err := os.Open(path) // it takes long paths
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	user, err = ownerOf(f)
+	return user, info.ModTime(), err
+}
+
+// ownerOf returns the SID of a file's owner. The right to create the file would prove too little:
+// by default, every user has that right below C:\ProgramData.
+func ownerOf(f *os.File) (string, error) {
 	handle := windows.Handle(f.Fd())
 	descriptor, err := windows.GetSecurityInfo(handle, windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
@@ -41,6 +52,3 @@ func ownerOf(path string) (string, error) {
 	}
 	return sid.String(), nil
 }
-
-// hasOtherNames is false, because Windows lets a user link only to a file that this user may change.
-func hasOtherNames(fs.FileInfo) bool { return false }
