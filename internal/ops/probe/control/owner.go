@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"path"
 	"slices"
+	"syscall"
 
 	"paddock/internal/observe/usage"
 	"paddock/internal/ops/probe/words"
@@ -80,9 +81,14 @@ func hostPort(u *url.URL) string {
 func Advice(err error) string {
 	const asOwner = "run the command as root or as the server's user, on the server's host or in its container"
 	r, refused := errors.AsType[*Refusal](err)
-	switch {
-	case !refused:
+	if !refused {
 		return ""
+	}
+	mayNeedProof := Unauthorized(err) || r.Status == http.StatusServiceUnavailable
+	switch {
+	case mayNeedProof && (errors.Is(r.Unproved, syscall.ENOSPC) || errors.Is(r.Unproved, syscall.EDQUOT)):
+		return fmt.Sprintf("root and the server's user need room for one empty file to prove who they are (%v): "+
+			"make room and repeat the command, or use --auth", r.Unproved)
 	case Unauthorized(err) && r.Unproved != nil:
 		return fmt.Sprintf("%s; or %s (%v)", adviceOnAuth, asOwner, r.Unproved)
 	case Unauthorized(err):

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package control
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// Root must not be told to run the command as root.
+func TestAdviceNamesAFullDisk(t *testing.T) {
+	for name, tc := range map[string]struct {
+		status int
+		cause  error
+		want   string
+	}{
+		"a full disk":              {403, syscall.ENOSPC, "make room"},
+		"a full disk in the image": {503, syscall.ENOSPC, "make room"},
+		"a used-up quota":          {403, syscall.EDQUOT, "make room"},
+		"another user":             {403, syscall.EACCES, "run the command as root"},
+	} {
+		got := Advice(&Refusal{Status: tc.status, Unproved: fmt.Errorf("no file: %w", tc.cause)})
+		if !strings.Contains(got, tc.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
