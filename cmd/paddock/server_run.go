@@ -52,7 +52,7 @@ func runServer(cmd *cobra.Command, args []string, f serverFlags, env environment
 // drainTime is how long a shutdown waits for the requests in flight.
 const drainTime = 10 * time.Second
 
-// The ends of a step that are no failures.
+// A step returns one of these errors to end the server although nothing has failed.
 var (
 	errStopped = errors.New("stopped before the start was complete")
 	errRestart = errors.New("the server must start again")
@@ -105,7 +105,7 @@ func (p *serverProcess) load(cmd *cobra.Command, src config.Source) (context.Con
 	return ctx, nil
 }
 
-// decide says whether the server may start on its directories.
+// decide fails if the server must not start on its directories. Otherwise it returns the environment's options.
 func (p *serverProcess) decide(ctx context.Context) (server.Options, error) {
 	opt, err := p.env.Decide(ctx, p.cfg, p.log)
 	switch {
@@ -212,7 +212,7 @@ func (p *serverProcess) restart() error {
 	return syscall.Exec(self, os.Args, os.Environ())
 }
 
-// close ends a process in any state, and returns the error for main to print.
+// close releases whatever the steps have opened. It takes their error, and returns the one for main to print.
 func (p *serverProcess) close(err error) error {
 	if errors.Is(err, errStopped) {
 		err = nil

@@ -35,7 +35,7 @@ type Container struct {
 	openBackup OpenBackup
 
 	recovering bool                   // Load has carried out a recovery
-	owesRecord bool                   // the server must record that its ensemble serves
+	owesRecord bool                   // the server must leave a record once its new ensemble serves
 	first      *recovery.FirstRestore // a member's restore that may become due; or nil
 
 	tasks
@@ -103,7 +103,8 @@ func (c *Container) load(src config.Source) (*config.Config, error) {
 	return shellenv.LoadConfig(src)
 }
 
-// Decide says whether the server of cfg may start, and returns the options that follow from the container.
+// Decide fails if the server of cfg must not start. Otherwise it restores a backup if one is due, starts
+// recordServed, and returns the options that follow from the container.
 // The caller must call Close once the server has stopped.
 func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Logger) (server.Options, error) {
 	c.owesRecord = c.setup.OwesRecord(cfg)

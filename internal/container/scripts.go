@@ -14,8 +14,11 @@ import (
 	"paddock/internal/container/image"
 )
 
-// ScriptArgs returns the command line that stands for zkServer.sh or zkCli.sh, or else args. The
-// image has no shell. The two are links to the program there, or the container's command.
+// ScriptArgs translates a call of zkServer.sh or zkCli.sh into a command line of paddock, and sets the
+// variables that the script would set. It returns any other args unchanged.
+//
+// The image has no shell to run the scripts. Their names are links to the program, and so come as args[0].
+// As a container's command, they follow the entry point, and come as args[1].
 func ScriptArgs(args []string) ([]string, error) {
 	isScript := func(arg string) bool { return slices.Contains([]string{"zkServer.sh", "zkCli.sh"}, filepath.Base(arg)) }
 	at := slices.IndexFunc(args[:min(2, len(args))], isScript)
@@ -37,7 +40,9 @@ func ScriptArgs(args []string) ([]string, error) {
 	if script == "zkCli.sh" {
 		return append([]string{"paddock", "cli"}, rest...), nil
 	}
-	action, given := append(rest, "")[0], append(rest, "", "")[1]
+	var padded [2]string // a missing argument is ""
+	copy(padded[:], rest)
+	action, given := padded[0], padded[1]
 	own := image.ConfigFile(setup.Get)
 	if given != "" && !strings.Contains(given, "/") {
 		given = filepath.Join(filepath.Dir(own), given)

@@ -27,7 +27,8 @@ type tasks struct {
 	backupStaged atomic.Bool
 }
 
-// recordServed runs image.Setup.RecordServed until Close.
+// recordServed leaves a record once a standalone server has writes, so that a later start notices a lost volume.
+// It watches for the first write until Close.
 func (c *Container) recordServed(cfg *config.Config) {
 	ctx, cancel := context.WithCancel(context.Background()) // a server that has got SIGTERM still answers writes
 	c.stopRecorder = cancel
@@ -92,7 +93,7 @@ func (c *Container) BeforeRestart() error {
 	return nil
 }
 
-// Close waits until the record of a standalone server is up to date.
+// Close lets recordServed look for writes a last time, and waits for it.
 func (c *Container) Close() {
 	if c.stopRecorder != nil {
 		c.stopRecorder()

@@ -40,8 +40,9 @@ func CheckLayout(data, logs Place) Decision {
 	return Decision{}
 }
 
-// CheckFixedList refuses a list that could form a second quorum beside the members on the volume. roles are
-// the list's voters and observers. The Decision has no settings.
+// CheckFixedList refuses a list of servers that differs from the members that the guard in myid names, because
+// that list could form a second quorum. roles are the list's voters and observers, in the guard's form.
+// The Decision has no settings.
 func CheckFixedList(m MembersFacts, roles string) Decision {
 	if roles == "" || m.Guard == "" || strings.HasSuffix(m.Guard, downgradeGuard(roles)) {
 		return Decision{}
@@ -57,7 +58,8 @@ func (f Facts) LacksLogs() bool {
 // unlisted reports whether a directory cannot be read. The other rules would take its files for lost.
 func (f Facts) unlisted() bool { return f.Data.Unlisted != nil || f.Logs.Unlisted != nil }
 
-// mayReplaceConfluent is no reason to refuse: a first start looks the same, and has to work.
+// mayReplaceConfluent reports whether an empty container may have taken the place of Confluent's, whose data
+// was in anonymous volumes. That is no reason to refuse: a first start looks the same, and has to work.
 func (f Facts) mayReplaceConfluent() bool { return f.Empty && f.Container.Anonymous == OnlyVariables }
 
 func (f Facts) passesOverSnapshots() bool {

@@ -19,12 +19,12 @@ import (
 type Evidence struct {
 	Continued bool   // the server has the last transaction of the files, or writes to them
 	Common    bool   // the two have a transaction in common
-	Conflict  string // why the files are no earlier state of the server
-	Behind    string // says that the server has not reached the end of the files
+	Conflict  string // why the files cannot be an earlier state of the server, or ""
+	Behind    string // why the server is known not to have reached the end of the files, or ""
 
-	// These two are the results of a search that has found no znode in common.
-	Disjoint string // says that the server has none of the znodes of the files
-	Blank    bool   // the files have no lasting znode
+	// A search that finds no znode in common sets one of these two.
+	Disjoint string // the files have znodes, and this text says that the server has none of them
+	Blank    bool   // the files have no lasting znode to look for
 
 	Files, Server Lineage
 	Survivor      bool // one has left another history by a recovery, and both list the same member
@@ -34,7 +34,7 @@ type Evidence struct {
 type Lineage struct {
 	ID           string
 	Predecessors []string // the ids of the histories that this one has left
-	BeganEmpty   bool     // any other origin may be the data of another lineage
+	BeganEmpty   bool     // if not, its first data may have come from another lineage
 }
 
 // Is reports whether the two are known to be one lineage.
@@ -43,7 +43,7 @@ func (l Lineage) Is(other Lineage) bool { return l.ID != "" && l.ID == other.ID 
 // Succeeds reports whether l has gone on in place of other, as after a recovery.
 func (l Lineage) Succeeds(other Lineage) bool { return slices.Contains(l.Predecessors, other.ID) }
 
-// leftTheSame reports whether l has left other, or a history that other has left too.
+// leftTheSame reports whether l has left other behind, or the two have a predecessor in common.
 func (l Lineage) leftTheSame(other Lineage) bool {
 	hasLeft := func(id string) bool { return slices.Contains(other.Predecessors, id) }
 	return l.Succeeds(other) || slices.ContainsFunc(l.Predecessors, hasLeft)

@@ -81,7 +81,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		return r
 	}
 	r.Missing = n.missingVoters(s)
-	var wait string // with the remedy after its first sentence
+	var wait string // the first sentence says what the server waits for, and the others are the remedy
 	switch {
 	case guards.RecoveryWaits != "":
 		r.Cause, wait = "its recovery waits", guards.RecoveryWaits
@@ -113,7 +113,8 @@ func (n *node) recoverCommand() string {
 	return "paddock server recover"
 }
 
-// isQuorumWithout reports whether the other voters can elect a leader. A proposed membership counts too.
+// isQuorumWithout reports whether the voters that are not missing can elect a leader. They need a quorum
+// of the committed membership, and also of a proposed one.
 func (n *node) isQuorumWithout(missing []Missing) bool {
 	present := func(sid int64) bool { return !isMissing(missing, sid) }
 	committed, last := n.view.memberships()
@@ -179,7 +180,8 @@ func (n *node) watchWaits() {
 			continue
 		}
 		waited += watchEvery
-		if s.Role == proto.Looking && waited%waitLasts == 2*watchEvery {
+		checksForTwin := s.Role == proto.Looking && waited%waitLasts == 2*watchEvery // after 2 s, 12 s, and so on
+		if checksForTwin {
 			n.isTwin.Store(n.ballots.IsTwin(n.stop))
 		}
 		copiesData := s.Stage == zab.Synchronization // which may take long, and has initLimit
