@@ -147,9 +147,9 @@ func TestLocateRefusesAnotherServer(t *testing.T) {
 	})
 }
 
-// The port of StartForOwner is a real one.
+// The port of StartForOwner is a real one, so a delay after refusals would take real time.
 func TestTheOwnerNeedsNoAdminPort(t *testing.T) {
-	host := servertest.Start(t, options(keys{"preAllocSize": "0"}))
+	host := servertest.Start(t, options(keys{"preAllocSize": "0", "authFailureMaxDelay": "0"}))
 	web, err := StartForOwner(host.Local(), host.Local().Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
 	must(t, err)
 	defer web.Close()
