@@ -44,7 +44,7 @@ const (
 	Session              // a new session at the limit
 	GrowingZnode         // a write to a subtree that has grown
 	ManySessions         // a new session of a host whose sessions have grown
-	Connection           // a connection while the process is in danger
+	Connection           // a connection, or more memory for one, while the process is in danger
 	Refusals             // the number of values
 )
 
@@ -212,4 +212,14 @@ func (p Policy) Connect(u Use) Refusal {
 		return None
 	}
 	return Connection
+}
+
+// Busy judges more memory for a connection whose request is unfinished or waits. All such connections then take all
+// bytes, and those of its host ofHost. They may have what the data and a budget for requests leave below danger.
+func (p Policy) Busy(u Use, budget, all, ofHost int64) Refusal {
+	if p.Limit == 0 {
+		return None
+	}
+	bound := max(p.danger-u.Total()-budget, budget/2)
+	return roomBelow(bound, all).judge(ofHost, Connection, Connection)
 }

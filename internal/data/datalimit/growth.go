@@ -38,6 +38,7 @@ type Growth struct {
 	subtrees  int      // below root
 	start     int64    // the tree's bytes at the beginning
 	inherited int64
+	early     bool // only the planned memory is short
 }
 
 // Shortage returns the number of the present shortage, or 0 if memory is not short. It takes no lock.
@@ -74,17 +75,31 @@ func (g *Growth) Reset() {
 	g.end()
 }
 
-// review begins or ends a shortage.
+// review begins or ends a shortage. One that only the planned memory has caused begins again near the limit.
+// Otherwise -Xmx would get a subtree refused for what it has grown long before.
 func (g *Growth) review() {
-	u := g.use(g.tree.All)
+	u, unplanned := g.use(g.tree.All), g.policy.unplanned()
 	switch {
-	case g.root == nil && g.tree.All > 0 && g.policy.Short(u):
-		g.root, g.start, g.inherited = new(subtree), g.tree.All, g.persistent()
-		g.shortages++
-		g.shortage.Store(g.shortages)
-	case g.root != nil && g.policy.ended(u):
+	case g.root == nil:
+		if g.tree.All > 0 && g.policy.Short(u) {
+			g.begin(!unplanned.Short(u))
+		}
+	case g.policy.ended(u):
 		g.end()
+	case g.early && unplanned.Short(u):
+		g.begin(false)
+	case unplanned.ended(u):
+		g.early = true
 	}
+}
+
+func (g *Growth) begin(early bool) {
+	g.root, g.subtrees = new(subtree), 0
+	g.start, g.inherited = g.tree.All, g.persistent()
+	g.early = early
+	g.shortages++
+	g.shortage.Store(g.shortages)
+	g.grown.Store(0)
 }
 
 func (g *Growth) end() {
@@ -144,8 +159,9 @@ func (g *Growth) Add(path string, change Size) {
 			child = s.addChild(name)
 			g.subtrees++
 		}
+		child.add(change, r)
+		s.noteGrowthOf(child)
 		s = child
-		s.add(change, r)
 	}
 	if g.subtrees > mostSubtrees {
 		g.subtrees = g.root.prune(mostSubtrees / 2)
@@ -156,8 +172,8 @@ func (g *Growth) Add(path string, change Size) {
 // included. It takes the paths of Levels, and "" for the root.
 //
 // The blame lies halfway between the ancestor that has grown most and the one that has grown least. So a leak has the
-// full blame. Its neighbour under a common parent has half of it, and finds room when the leak has stopped. A leak
-// that is spread over many directories has half of it too, and leaves room for other top znodes.
+// full blame. A leak that is spread over many directories has half of it. Neither counts for a neighbour under a common
+// parent, which finds room when the leak has stopped.
 func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -165,20 +181,30 @@ func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 	if s != nil {
 		to.TreeMost = g.start + s.allowed
 	}
-	ancestors := make([]Size, 0, mostLevels)
-	ofRoot := s.growth().Plus(pending(""))
+	blames := make([]Size, 0, mostLevels+1) // of the root, and of each ancestor
+	blames = append(blames, s.growth().Plus(pending("")))
 	for prefix, name := range Levels(path) {
-		s = s.child(name)
+		isAncestor := len(prefix) < len(path)
+		child := s.child(name)
+		if isAncestor || len(blames) == 1 { // a znode is no neighbour of its siblings, unless it is a top znode
+			beside := s.growthBeside(child)
+			for i := range blames {
+				blames[i] = blames[i].Minus(beside)
+			}
+		}
+		s = child
 		grown := s.growth().Plus(pending(prefix))
 		to.Regains = to.Regains || grown.All <= s.allowance()
-		if len(prefix) < len(path) {
-			ancestors = append(ancestors, grown)
+		if isAncestor {
+			blames = append(blames, grown)
 		}
 	}
-	if len(ancestors) == 0 { // a top znode is the neighbour of all others
-		ancestors = append(ancestors, ofRoot, Size{})
+	if len(blames) == 1 { // a top znode is the neighbour of all others
+		blames = append(blames, Size{})
+	} else {
+		blames = blames[1:]
 	}
-	to.Grown = halfway(ancestors)
+	to.Grown = halfway(blames)
 	return to
 }
 

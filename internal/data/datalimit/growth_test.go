@@ -13,6 +13,7 @@ import (
 type member struct {
 	growth  Growth
 	setting int64
+	planned int64
 	policy  Policy
 	tree    int64
 }
@@ -25,7 +26,7 @@ func start(setting, tree int64) *member {
 }
 
 func (m *member) follow() {
-	m.policy = New(Settings{Limit: m.setting, Memory: 256 * mib, Inherited: m.growth.Inherited()})
+	m.policy = New(Settings{Limit: m.setting, Memory: 256 * mib, Planned: m.planned, Inherited: m.growth.Inherited()})
 	m.growth.Follow(m.policy, Use{})
 }
 
@@ -73,6 +74,55 @@ func TestSteadySubtreeBesideALeak(t *testing.T) {
 				t.Error("the steady subtree cannot create a znode before it deletes one")
 			}
 		})
+	}
+}
+
+// A leak that is spread over the directories of many tenants has only half of the blame.
+func TestQueueBesideASpreadLeak(t *testing.T) {
+	for _, tc := range []struct{ leak, queue string }{
+		{"/apps/reports", "/apps/kafka/queue"},
+		{"/a/b/c/d/reports", "/a/b/c/d/queue"},
+		{"/reports", ""},
+	} {
+		t.Run(tc.leak, func(t *testing.T) {
+			m := start(100*mib, 80*mib)
+			for n := range 30_000 {
+				m.write(fmt.Sprintf("%s/tenant%d/job%d", tc.leak, n%1000, n), 1<<10)
+			}
+			if m.tree > 94*mib {
+				t.Errorf("the leak ends at %d MiB", m.tree/mib)
+			}
+			for n := range 100 {
+				if !m.write(fmt.Sprint(tc.queue, "/item", n), 10<<10) {
+					t.Fatalf("the queue takes only %d items", n)
+				}
+			}
+		})
+	}
+}
+
+// The large application has grown after the warning that -Xmx has moved, and long before the limit was near.
+func TestPlannedMemoryChangesNoRefusal(t *testing.T) {
+	var leaked []int64
+	for _, planned := range []int64{0, 64 * mib} {
+		m := start(Automatic, mib)
+		m.planned = planned
+		m.follow()
+		for range 2 { // the second round follows a shortage that has ended
+			for range 120 {
+				m.write("/kafka/topics", mib)
+			}
+			m.leak("/reports/%d")
+			if got := m.growth.Growers(1); !m.write("/kafka/new", 1<<10) || got[0].Name != "reports" {
+				t.Errorf("with %d MiB planned, /kafka is refused, or has the blame: %v", planned/mib, got)
+			}
+			leaked = append(leaked, m.tree)
+			m.apply("/kafka/topics", -120*mib)
+			m.apply("/reports", mib-m.tree)
+		}
+	}
+	if !slices.Equal(leaked[:2], leaked[2:]) {
+		t.Errorf("the leaks end at %v", leaked)
 	}
 }
 

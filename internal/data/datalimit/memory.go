@@ -89,6 +89,12 @@ func (p Policy) Short(u Use) bool { return p.WarnFrom > 0 && u.Total() >= p.Warn
 // and a new shortage would not know who had freed it.
 func (p Policy) ended(u Use) bool { return p.WarnFrom == 0 || u.Total() < p.WarnFrom-p.WarnFrom/16 }
 
+// unplanned returns the policy without Settings.Planned.
+func (p Policy) unplanned() Policy {
+	p.WarnFrom = Warning(p.Limit)
+	return p
+}
+
 // Reached reports whether bytes are at least that percentage of the limit.
 func (p Policy) Reached(bytes int64, percent int64) bool {
 	return p.Limit > 0 && bytes*100 >= p.Limit*percent

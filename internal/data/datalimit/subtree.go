@@ -37,6 +37,7 @@ type subtree struct {
 	grown    Size
 	allowed  int64 // the highest grown.All that the rule has allowed, or 0
 	children map[string]*subtree
+	foremost *subtree // the child that had grown most at its last change, or nil
 }
 
 func (s *subtree) growth() Size {
@@ -80,6 +81,23 @@ func (s *subtree) add(change Size, r room) {
 	}
 }
 
+func (s *subtree) noteGrowthOf(child *subtree) {
+	if child.bytes() > s.foremost.bytes() {
+		s.foremost = child
+	}
+}
+
+// nearlyAll returns three quarters of a growth.
+func nearlyAll(bytes int64) int64 { return bytes - bytes/4 }
+
+// growthBeside returns the growth of another child than own, if that one has nearly all of the growth of s.
+func (s *subtree) growthBeside(own *subtree) Size {
+	if s == nil || s.foremost == own || s.foremost.bytes() < max(1, nearlyAll(s.bytes())) {
+		return Size{}
+	}
+	return Size{s.foremost.grown.All, max(0, s.foremost.grown.Ephemeral)}
+}
+
 func (s *subtree) accept() {
 	s.allowed = max(s.allowed, s.grown.All)
 	for _, child := range s.children {
@@ -105,20 +123,21 @@ func (s *subtree) prune(budget int) (left int) {
 	}
 	kept := s.childrenBy((*subtree).weight)
 	kept = kept[:min(len(kept), (budget+3)/4)]
-	s.children = nil
+	s.children, s.foremost = nil, nil
 	if len(kept) > 0 {
 		s.children = make(map[string]*subtree, len(kept))
 	}
 	for _, child := range kept {
 		s.children[child.name] = child
+		s.noteGrowthOf(child)
 		left += 1 + child.prune(budget/len(kept)-1)
 	}
 	return left
 }
 
-// origin returns the path of the deepest subtree that has three quarters of the growth of s.
+// origin returns the path of the deepest subtree that has nearly all of the growth of s.
 func (s *subtree) origin(parent string) string {
-	path, most := parent+"/"+s.name, s.bytes()-s.bytes()/4
+	path, most := parent+"/"+s.name, nearlyAll(s.bytes())
 	for len(s.children) > 0 {
 		s = s.childrenBy((*subtree).bytes)[0]
 		if s.bytes() < most {
