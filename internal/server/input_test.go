@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/server"
@@ -75,18 +76,52 @@ func beginLargeWrite(t *testing.T, s *servertest.Server) {
 	newAuthProbe(t, s, patience).Write(append(start, make([]byte, 20_000)...))
 }
 
-func TestClientsThatWaitForMemoryAreBounded(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		const clients, room = 400, 2 + 342 // twice 8 MiB, at 48 KiB each
-		s, _ := withSmallBudget(t, map[string]string{"maxClientCnxns": "0"})
-		for range clients {
-			beginLargeWrite(t, s)
-		}
-		time.Sleep(time.Second)
-		if n := len(s.Local().Pipe().Clients()) - 1; n != room {
-			t.Errorf("%d clients stay, want %d", n, room)
-		}
-	})
+// Each client is within all limits for one client. Together they would take more than the server has.
+func TestBusyConnectionsAreBounded(t *testing.T) {
+	write := func(size int) []byte {
+		frame := jute.Append(make([]byte, 4), &proto.RequestHeader{Xid: 1, Type: proto.OpSetData})
+		frame = jute.Append(frame, &proto.SetData{Path: "/app", Data: make([]byte, size), Version: -1})
+		binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+		return frame
+	}
+	for _, tc := range []struct {
+		name        string
+		input       []byte
+		least, most int // clients that stay, in 90 % of 4 MiB
+	}{
+		{"a short request is unfinished", write(15_000)[:15_000], 250, 270},
+		{"a rule holds a request", write(10), 130, 150},
+		{"a large request waits for memory", write(largeWrite)[:20_000], 70, 100},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				s := servertest.Start(t, servertest.Options{
+					Settings: map[string]string{"maxClientCnxns": "0", "limit.app": "path:/app writes=1"},
+					Hooks:    server.Options{OutLimit: 1 << 20, Memory: func() int64 { return 32 << 20 }},
+				})
+				clients := func() int { return len(s.Local().Pipe().Clients()) }
+				for range 2 { // the second round needs the memory of the first
+					var probes []authProbe
+					for range 300 {
+						probes = append(probes, newAuthProbe(t, s, patience))
+					}
+					for _, p := range probes {
+						p.Write(tc.input)
+						synctest.Wait()
+					}
+					time.Sleep(time.Second)
+					if n := clients(); n < tc.least || n > tc.most {
+						t.Errorf("%d clients stay, want %d to %d", n, tc.least, tc.most)
+					}
+					for _, p := range probes {
+						p.Close()
+					}
+					servertest.Await(t, "the end of all connections", func() bool { return clients() == 0 })
+				}
+				servertest.Await(t, "the log", func() bool { return len(s.Log.Lines("unfinished or wait")) > 0 })
+			})
+		})
+	}
 }
 
 func TestStalledSendersHoldUpOnlyLongWritesAndNotForLong(t *testing.T) {

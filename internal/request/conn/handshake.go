@@ -90,7 +90,7 @@ func (c *conn) readFirst(n int, opt *Options) bool {
 	defer c.in.Release()
 	collect := func(data []byte) { c.in.partial = append(c.in.partial, data...) }
 	err := c.decode(nil, collect)
-	for len(c.in.partial) < n && err == nil {
+	for len(c.in.partial) < n && err == nil && c.countPartial() {
 		var data []byte
 		data, err = c.transport.Receive(&c.in)
 		err = cmp.Or(c.decode(data, collect), err)
@@ -98,7 +98,7 @@ func (c *conn) readFirst(n int, opt *Options) bool {
 	switch {
 	case len(c.in.partial) >= n:
 		return true
-	case c.closing.Load(): // the server is stopping
+	case c.closing.Load(): // the server is stopping, or lacks the memory
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		opt.Pipeline.Meters().Clients.Sessionless.Add(1)
 		c.beginClose(fmt.Sprintf("no session after %v", opt.HandshakeTimeout))

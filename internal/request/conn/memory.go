@@ -6,17 +6,39 @@ import "paddock/internal/data/datalimit"
 
 // This file counts a connection's own memory for the data limit. Only its reader calls these methods.
 
-// countMemory makes the account show what the connection takes now.
+const shortRecord = 1 << 10
+
+// countMemory makes the account show what the connection takes now. A connection that grows is judged as a new one is.
 func (c *conn) countMemory() {
 	bytes := int64(datalimit.ConnectionBytes)
 	if c.secured != nil {
 		// A tls.Conn keeps the buffer of the longest record that it has read, and that buffer grows by doubling.
 		bytes += datalimit.TLSBytes + 2*int64(c.secured.longest)
 	}
-	if bytes != c.counted {
-		c.memory.CountConnection(bytes - c.counted)
-		c.counted = bytes
+	if bytes == c.counted {
+		return
 	}
+	// Short records are free, or a client that only pings could lose its connection.
+	grows := c.secured != nil && c.secured.longest > shortRecord
+	c.memory.CountConnection(bytes - c.counted)
+	c.counted = bytes
+	if grows && !c.memory.MayConnect(c.client.PeerIP) {
+		c.Hangup("memory.dataLimit leaves no room for its TLS buffers")
+	}
+}
+
+// countPartial counts the start of a frame that has no memory of the budget. It reports false if that has ended the
+// connection.
+func (c *conn) countPartial() bool {
+	n := cap(c.in.partial)
+	if c.in.granted > 0 {
+		n = 0
+	}
+	kept := c.client.KeepsPartial(n)
+	if !kept {
+		c.in.partial = nil
+	}
+	return kept
 }
 
 // uncountMemory takes a closed connection from the account.

@@ -3,6 +3,7 @@
 package conn_test
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -38,4 +39,19 @@ func TestConnectionsAreCounted(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTLSBuffersDoNotGrowInDanger(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		opt := loopTLS.options(t)
+		opt.Hooks.Memory = func() int64 { return 256 << 20 }
+		s := servertest.Start(t, opt)
+		c := dial(t, loopTLS.addr(s), 60000)
+		short := &proto.SetData{Path: "/", Version: -1}
+		s.Local().Pipe().Memory().CountConnection(256 << 20)
+		call(t, c, proto.OpSetData, short)
+		c.Send(proto.OpExists, &proto.PathWatch{Path: "/" + strings.Repeat("x", 10_000)})
+		c.Flush()
+		servertest.Await(t, "the log", func() bool { return len(s.Log.Lines("no room for its TLS buffers")) == 1 })
+	})
 }

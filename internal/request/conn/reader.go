@@ -30,6 +30,9 @@ func (c *conn) serveData(r *pipeline.Reader, data []byte) {
 func (c *conn) servePiece(r *pipeline.Reader, data []byte) {
 	for len(data) > 0 && !c.closing.Load() && !c.client.Gone() {
 		frames, rest, err := c.in.split(data)
+		if len(c.in.partial) > 0 && !c.countPartial() { // a frame that is whole counts until it is served
+			break
+		}
 		c.in.rest = rest
 		if c.in.granted > 0 {
 			c.client.FrameArrives(len(data), len(frames) > 0)
@@ -44,6 +47,7 @@ func (c *conn) servePiece(r *pipeline.Reader, data []byte) {
 		data = rest
 	}
 	c.in.rest = nil
+	c.countPartial()
 }
 
 // reserve gets the memory for the frame that split has refused with err, or ends the connection. A frame

@@ -94,13 +94,5 @@ func (c *Claim) First() bool {
 	return c.place != nil && b.queue.Front() == c.place
 }
 
-// Waiters returns the number of claims that wait for the same budget.
-func (c *Claim) Waiters() int {
-	b := c.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.queue.Len()
-}
-
 // Competes reports whether both claims are on the same budget.
 func (c *Claim) Competes(other *Claim) bool { return c.budget == other.budget }

@@ -32,6 +32,7 @@ type admission struct {
 	outstanding gauge        // writes and syncs in flight
 	largeBytes  atomic.Int64 // of the large writes among them
 	input       inputBudget
+	busy        busyMemory
 }
 
 // terms are the options that SetLimits replaces. Read them here, not in Options.
@@ -47,6 +48,7 @@ type terms struct {
 type clientAdmission struct {
 	rules     limiter.Conn
 	input     clientInput
+	busy      clientBusy
 	heard     atomic.Int64 // touchIfHeard has counted all that arrived before this time
 	admitted  atomic.Bool  // a request has passed the rules
 	blocked   atomic.Bool  // its reader waits for writes to be committed
@@ -107,6 +109,9 @@ func (a *admission) uncount(list ...*request) {
 		}
 		if r.claim != nil {
 			r.claim.Cancel()
+		}
+		if r.busy > 0 {
+			r.client.uncountWrite(r)
 		}
 		if r.counted {
 			n++

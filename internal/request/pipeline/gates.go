@@ -30,6 +30,7 @@ import (
 //	In dispatch, for a write or a sync:
 //	awaitTurnToWrite   a write            other clients' writes, after a large one of its own
 //	awaitQueueRoom     both               its client's earlier writes
+//	awaitWriteMemory   a write            the same, while the writes of all clients take much memory
 //
 //	In dispatch, for a read:
 //	awaitQueuedReads   behind a write     that write, if too many reads are behind it
@@ -38,13 +39,20 @@ import (
 
 // wait calls block, and makes sure that nothing else waits meanwhile. It is the Reader's only
 // way to wait: any other could hold the tree's lock, or the connections of a round.
+// Without memory for the wait it revokes the client first, so a block that may last must end at that.
 func (r *Reader) wait(c *Client, block func()) {
 	r.Propose()
 	r.viewer.close()
 	r.viewer.report(&r.p.shared)
 	r.worker.Yield()
 	c.link.Flush()
+	cost := c.waitCost()
+	allowed := c.countBusy(cost)
+	if !allowed {
+		c.abort(whyBusy)
+	}
 	block()
+	c.countBusy(-cost)
 }
 
 // ReserveFrame is called for a frame of n bytes before more than FreeInput of it are kept, which are start. For
@@ -57,10 +65,6 @@ func (r *Reader) ReserveFrame(c *Client, start []byte, n int) bool {
 	}
 	if c.out.Crowded() { // or it would wait in Serve, with the memory
 		r.awaitReading(c)
-	}
-	if int64(claim.Waiters()) > r.p.mostWaiters() {
-		r.disconnect(c, "so many large requests wait for memory that there is none to keep another waiting")
-		return false
 	}
 	c.reader.held.inFrame = true
 	passed := r.hold(c, claim)
@@ -188,6 +192,9 @@ func (r *Reader) hold(c *Client, w waiter) bool {
 			return true
 		}
 		r.wait(c, func() {
+			if c.revoked.Load() {
+				return
+			}
 			stop := p.opt.Scheduler.AfterFunc(min(wait, c.lookPeriod()-h.sinceLook), w.Wake)
 			defer stop()
 			<-w.Woken()
@@ -273,7 +280,7 @@ func (r *Reader) passThrottle(c *Client, q *call, l *Limits) bool {
 func (r *Reader) awaitFewer(c *Client, limit int) {
 	r.wait(c, func() {
 		c.admission.blocked.Store(true)
-		r.p.admission.outstanding.waitBelow(limit, r.p.stopped.Load)
+		r.p.admission.outstanding.waitBelow(limit, func() bool { return r.p.stopped.Load() || c.revoked.Load() })
 		c.admission.blocked.Store(false)
 	})
 }
@@ -317,6 +324,18 @@ func (r *Reader) awaitQueueRoom(c *Client) {
 	most := int64(r.p.admission.terms.Load().WritingMax)
 	if c.queue.full(most) {
 		r.wait(c, func() { c.waitWhile(func() bool { return c.queue.full(most) }) })
+	}
+}
+
+// awaitWriteMemory allows a client only one write in flight while those of all clients take their share.
+func (r *Reader) awaitWriteMemory(c *Client) {
+	if !r.p.admission.busy.writesFill() {
+		return
+	}
+	r.Propose() // so that the gathered writes count
+	writing := func() bool { return c.queue.writeBytes.Load() > 0 }
+	if writing() {
+		r.wait(c, func() { c.waitWhile(writing) })
 	}
 }
 

@@ -34,10 +34,6 @@ const (
 
 	mostAhead = 8 << 20 // bytes for one client; each look goes through all of them
 
-	// waiterCost is the memory of a connection that waits for the budget: FreeInput, the buffer of its last
-	// read, and a goroutine.
-	waiterCost = 48 << 10
-
 	// While others wait for its memory, a frame must arrive at so many bytes a second, with gaps of
 	// stalledAfter at most.
 	slowestSender = 64 << 10
@@ -51,9 +47,6 @@ type clientInput struct {
 }
 
 func (s *shared) inputShare() int64 { return s.budget.Capacity() / inputShares }
-
-// mostWaiters returns how many connections may wait for one share. They take half of the heap's limit at most.
-func (s *shared) mostWaiters() int64 { return s.budget.Capacity() / (waiterCost / 2) }
 
 // claimFrame returns the claim for a frame of n bytes that begins with start, or nil if the client may not send it.
 func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {

@@ -46,6 +46,8 @@ type request struct {
 	counted bool // it is part of admission.outstanding
 	weight  int  // what it counts for beyond its body, in batches and in requestQueue.writeBytes
 	large   int  // its part of admission.largeBytes
+
+	busy int64 // its part of admission.busy
 }
 
 var (
