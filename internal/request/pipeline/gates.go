@@ -327,13 +327,14 @@ func (r *Reader) awaitQueueRoom(c *Client) {
 	}
 }
 
-// awaitWriteMemory allows a client only one write in flight while those of all clients take their share.
+// awaitWriteMemory allows a client few writes in flight while those of all clients take their share. With fewer, the
+// wait would take more memory than it saves.
 func (r *Reader) awaitWriteMemory(c *Client) {
 	if !r.p.admission.busy.writesFill() {
 		return
 	}
 	r.Propose() // so that the gathered writes count
-	writing := func() bool { return c.queue.writeBytes.Load() > 0 }
+	writing := func() bool { return c.queue.writeBytes.Load() > waiterCost }
 	if writing() {
 		r.wait(c, func() { c.waitWhile(writing) })
 	}
