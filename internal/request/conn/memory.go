@@ -6,6 +6,7 @@ import "paddock/internal/data/datalimit"
 
 // This file counts a connection's own memory for the data limit. Only its reader calls these methods.
 
+// shortRecord is the length up to which a TLS record is never refused, or a client that only pings could be.
 const shortRecord = 1 << 10
 
 // countMemory makes the account show what the connection takes now. A connection that grows is judged as a new one is.
@@ -18,7 +19,6 @@ func (c *conn) countMemory() {
 	if bytes == c.counted {
 		return
 	}
-	// Short records are free, or a client that only pings could lose its connection.
 	grows := c.secured != nil && c.secured.longest > shortRecord
 	c.memory.CountConnection(bytes - c.counted)
 	c.counted = bytes
