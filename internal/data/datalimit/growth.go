@@ -26,6 +26,7 @@ func (a Size) Minus(b Size) Size { return Size{a.All - b.All, a.Ephemeral - b.Ep
 type Growth struct {
 	shortage atomic.Int64 // see Shortage
 	grown    atomic.Int64 // see Grown
+	dueAt    atomic.Int64 // the tree's bytes at which a shortage would begin, or 0
 
 	mu        sync.Mutex
 	policy    Policy
@@ -67,6 +68,13 @@ func (g *Growth) Resize(tree Size) {
 	g.review()
 }
 
+// Due reports whether a tree of so many bytes needs a call of Resize before its batch ends. A follower that catches up
+// applies many transactions at once. It would miss their growth, and as a leader allow a leak more. Due takes no lock.
+func (g *Growth) Due(tree int64) bool {
+	at := g.dueAt.Load()
+	return at > 0 && tree >= at
+}
+
 // Reset forgets the tree, which is being replaced. No shortage begins before the next Resize.
 func (g *Growth) Reset() {
 	g.mu.Lock()
@@ -91,6 +99,18 @@ func (g *Growth) review() {
 	case unplanned.ended(u):
 		g.early = true
 	}
+	g.dueAt.Store(g.nextBeginning())
+}
+
+// nextBeginning returns the value for dueAt.
+func (g *Growth) nextBeginning() int64 {
+	switch {
+	case g.root == nil:
+		return g.policy.WarnFrom - g.use(0).Total()
+	case g.early:
+		return g.policy.unplanned().WarnFrom - g.use(0).Total()
+	}
+	return 0
 }
 
 func (g *Growth) begin(early bool) {

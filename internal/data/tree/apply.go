@@ -59,6 +59,10 @@ func (w Writer) Apply(t *proto.Txn) {
 func (w Writer) Done(z proto.Zxid) {
 	w.t.zxid = max(w.t.zxid, z)
 	w.t.offsetGrowth()
+	held := w.View().Held()
+	if w.t.growth.Due(held.All) {
+		w.t.growth.Resize(held)
+	}
 }
 
 // ApplyOp applies one operation of a multi, or the only operation of another transaction.

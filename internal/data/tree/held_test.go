@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"paddock/internal/data/datalimit"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -16,6 +17,28 @@ func applyBody(t *Tree, op proto.OpCode, body jute.Record) {
 	w := t.Write(nil)
 	defer w.Close()
 	w.Apply(&proto.Txn{Zxid: t.zxid + 1, Type: op, Body: body})
+}
+
+// A follower that catches up must count as its leader has.
+func TestShortageBeginsWithinABatch(t *testing.T) {
+	var grown []int64
+	for _, batch := range []int{1, 90} {
+		tr := New()
+		defer tr.Close()
+		tr.Growth().Follow(datalimit.New(datalimit.Settings{Limit: 1 << 20}), datalimit.Use{})
+		for first := 0; first < 90; first += batch {
+			w := tr.Write(nil)
+			for n := first; n < first+batch; n++ {
+				body := &proto.CreateTxn{Path: fmt.Sprint("/n", n), Data: make([]byte, 10_000), ParentCversion: -1}
+				w.Apply(&proto.Txn{Zxid: tr.zxid + 1, Type: proto.OpCreate, Body: body})
+			}
+			w.Close()
+		}
+		grown = append(grown, tr.Growth().Grown())
+	}
+	if grown[0] == 0 || grown[1] != grown[0] {
+		t.Errorf("the tree has grown by %d bytes in steps, and by %d in one batch", grown[0], grown[1])
+	}
 }
 
 func TestHolders(t *testing.T) {
