@@ -47,6 +47,12 @@ func TestDigestLoginInFIPSMode(t *testing.T) {
 	}
 }
 
+func TestOperatorWithSHA1InStrictFIPSMode(t *testing.T) {
+	const operator = "admin.operators=digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+	s := startServer(t, inFIPSMode("only", "server", "--set", operator))
+	s.Log.Await(t, "logins of the scheme digest are refused")
+}
+
 func TestStrictFIPSModeRefusesAtTheStart(t *testing.T) {
 	dir := t.TempDir()
 	const jaas = `Server { com.sun.security.auth.module.Krb5LoginModule required principal="zk/a@B"; };`

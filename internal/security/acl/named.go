@@ -77,7 +77,8 @@ func (a *Authority) CheckNamed(scheme, id string) error {
 		if !a.opt.DigestEnabled {
 			return errors.New("has the scheme digest, which is switched off")
 		}
-		if _, err := base64.StdEncoding.DecodeString(hash); err != nil || len(hash) != len(inBase64(a.hash, nil)) {
+		length := base64.StdEncoding.EncodedLen(a.hash.Size()) // to compute a hash may panic in the strict FIPS mode
+		if _, err := base64.StdEncoding.DecodeString(hash); err != nil || len(hash) != length {
 			return errors.New("must be digest:USER:HASH, with the hash of USER:PASSWORD in base64, and without permissions")
 		}
 	case IP:
