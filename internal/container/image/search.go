@@ -10,7 +10,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -28,9 +27,6 @@ const (
 
 // searchDirs bounds the directories of a volume. Only tests change it.
 var searchDirs = 5000
-
-// manifestName matches the file beside the Version2 of a backup (docs/protocol/storage.md#the-manifest-of-a-backup).
-var manifestName = regexp.MustCompile(`^backup(\.[0-9a-f-]+)?\.json$`)
 
 // A dirSetting is dataDir or dataLogDir.
 type dirSetting struct{ key, variable, dir string }
@@ -166,8 +162,8 @@ func searchAll(volumes []string, search volumeSearch) (places []datadir.Place, u
 	return places, unfinished
 }
 
-// searchVolume is a volumeSearch that takes the upper directories first. It follows no link, and enters no
-// other mount. It leaves out hidden directories, where paddock keeps replaced data, and backups.
+// searchVolume is a volumeSearch that takes the upper directories first. It follows no link but a Version2,
+// and enters no other mount. It leaves out hidden directories, where paddock keeps replaced data.
 func (s *Setup) searchVolume(volume string, found func(datadir.Place)) (finished bool) {
 	info, err := os.Stat(s.root + volume)
 	if err != nil || !info.IsDir() { // a directory that is still to be made, or a mounted file
@@ -187,16 +183,17 @@ func (s *Setup) searchVolume(volume string, found func(datadir.Place)) (finished
 		}
 		entries, err := firstEntries(s.root + dir)
 		// Most volumes have a lost+found that only root may list.
-		if (err != nil && dir == volume) || len(entries) == searchDirEntries {
+		isClosed := err != nil && !errors.Is(err, fs.ErrNotExist) && filepath.Base(dir) != "lost+found"
+		if isClosed || len(entries) == searchDirEntries {
 			finished = false
 		}
-		isBackup := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return manifestName.MatchString(e.Name()) })
 		for _, entry := range entries {
 			sub := filepath.Join(dir, entry.Name())
 			_, mounted := mounts[sub]
 			hasFiles := entry.Name() == datadir.Version2
+			mayEnter := entry.IsDir() || (hasFiles && entry.Type() == fs.ModeSymlink)
 			switch {
-			case !entry.IsDir() || mounted || strings.HasPrefix(entry.Name(), ".") || (hasFiles && isBackup):
+			case !mayEnter || mounted || strings.HasPrefix(entry.Name(), "."):
 			case len(queue) < searchDirs || hasFiles:
 				queue = append(queue, sub)
 			default:

@@ -39,12 +39,13 @@ func TestSearchOfVolumes(t *testing.T) {
 		"a level up, with an id":          {"", "/bitnami", "/bitnami/data" + tree + " /bitnami/zookeeper/data/myid", "set ZOO_DATA_DIR=/bitnami/data,"},
 		"below /datalog":                  {"", "/datalog", "/datalog/data" + tree, "set ZOO_DATA_DIR=/datalog/data,"},
 		"logs too deep":                   {"", "/datalog", "/data" + tree + " /datalog/log" + log, "set ZOO_DATA_LOG_DIR=/datalog/log,"},
+		"a manifest beside the data":      {"", old, old + tree + " " + old + "/backup.json", choice},
 		"a claim of another chart":        {chart, "/bitnami/zookeeper", "/bitnami/zookeeper" + tree, "set ZOO_DATA_DIR=/bitnami/zookeeper,"},
 
 		"servers share a volume":  {"ZOO_DATA_DIR=/data/2 ZOO_DATA_LOG_DIR=/data/2", "/data", "/data/1" + tree + " /data/1" + log, ""},
 		"the chart's other mount": {chart, "/bitnami/zookeeper /old", "/old" + tree, ""},
 		"a restore":               {"ZOO_RESTORE_FROM=/mnt/copy", "/mnt", "/mnt/copy" + tree, ""},
-		"backups":                 {"", "/backup", "/backup/zk/000001" + tree + " /backup/zk/000001/backup.json", ""},
+		"backups":                 {"", "/backup", "/backup/zk/000001/snapshot.5 /backup/zk/000001/backup.json", ""},
 		"emptied as in Recover":   {"", "/data /datalog", "/data/myid /data/old/snapshot.5 /datalog/old/log.1", ""},
 		"replaced data":           {"", "/data", "/data/.paddock.kept/1" + tree, ""},
 		"a copy beside the data":  {"", "/mnt", "/data" + tree + " /datalog" + log + " /mnt" + tree, ""},
@@ -117,5 +118,34 @@ func TestSearchLeavesALargeVolume(t *testing.T) {
 	finished := s.searchVolume("/mnt", func(p datadir.Place) { dirs = append(dirs, p.Dir) })
 	if finished || !slices.Equal(dirs, []string{"/mnt/zk"}) {
 		t.Errorf("found %v, and finished: %t", dirs, finished)
+	}
+}
+
+func TestSearchFollowsALinkedVersion2(t *testing.T) {
+	root := withMounts(t, "/mnt")
+	put(t, root+"/mnt/files/snapshot.5", "")
+	if err := os.Symlink("files", root+"/mnt/version-2"); err != nil {
+		t.Skip(err)
+	}
+	s, cfg := standalone(t, root, "")
+	if got := s.Examine(cfg).Stray.Dir; got != "/mnt" {
+		t.Errorf("found %q", got)
+	}
+}
+
+func TestSearchTellsOfAClosedDirectory(t *testing.T) {
+	if os.Geteuid() <= 0 {
+		t.Skip("a mode closes no directory to root, nor on Windows")
+	}
+	for name, want := range map[string]bool{"lost+found": true, "zookeeper": false} {
+		root := withMounts(t, "/mnt")
+		put(t, root+"/mnt/file", "")
+		if err := os.Mkdir(root+"/mnt/"+name, 0); err != nil {
+			t.Fatal(err)
+		}
+		s, _ := standalone(t, root, "")
+		if got := s.searchVolume("/mnt", func(datadir.Place) {}); got != want {
+			t.Errorf("with %s, finished is %t", name, got)
+		}
 	}
 }
