@@ -62,7 +62,7 @@ func main() {
 		if begun = dashHint(c, os.Args[1:]) == ""; !begun { // pflag has read -output=x as -o utput=x
 			return errors.New("a long flag has one dash")
 		}
-		if runsServer(c) {
+		if usesServersLinks(c) {
 			userdir.TrustRootsLinks()
 		}
 		return nil
@@ -109,10 +109,14 @@ func root() *cobra.Command {
 	return cmd
 }
 
-// runsServer reports whether cmd is a server, or one of Apache's scripts around it.
-func runsServer(cmd *cobra.Command) bool {
+// usesServersLinks reports whether cmd is a server, one of Apache's scripts around it, or a command that proves
+// its user by a file in the directory that a running server names. Nobody could give that command a link's target.
+func usesServersLinks(cmd *cobra.Command) bool {
 	path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
-	return path == "container" || (strings.HasPrefix(path, "server") && cmd.Name() != "recover")
+	isServer := path == "container" || (strings.HasPrefix(path, "server") && cmd.Name() != "recover")
+	asksAsOwner := strings.HasPrefix(path, "admin") || path == "top" ||
+		(path == "restore" && cmd.Flags().Changed("admin"))
+	return isServer || asksAsOwner
 }
 
 // explainUsage adds to the error about a command line what its author has probably meant.

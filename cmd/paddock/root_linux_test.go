@@ -103,6 +103,25 @@ func TestRootLeavesNoTrap(t *testing.T) {
 	h.run(serversUser, writingCommands[1], 1, "out/chains belongs to user 0: run chown -R 54321 out")
 }
 
+func TestRootLeavesNoTrapInAGroupsTarget(t *testing.T) {
+	h := newSharedHost(t)
+	must(t, os.Mkdir(h.path("home/shared"), 0o700))
+	must(t, os.Chown(h.path("home/shared"), 0, serversUser))
+	must(t, os.Chmod(h.path("home/shared"), 0o770))
+	const backup = "backup --from data --uncommitted shared --keep-for 7d"
+	h.run(serversUser, backup, 0, "")
+	manifests, _ := filepath.Glob(h.path("home/shared/*/backup.json"))
+	must(t, os.WriteFile(manifests[0], nil, 0o600)) // so that root begins a chain
+	h.run(0, backup, 0, "shared/000002-")
+	h.run(serversUser, backup, 0, "shared/000002-")
+
+	must(t, os.Chmod(h.path("home/shared"), 0o777)) // now the lock may be anybody's
+	manifests, _ = filepath.Glob(h.path("home/shared/000002-*/backup.json"))
+	must(t, os.WriteFile(manifests[0], nil, 0o600))
+	h.run(0, backup, 0, "shared/000003-")
+	h.run(serversUser, "backup verify shared", 1, "permission denied")
+}
+
 func TestRootFollowsNoLinkOfTheUser(t *testing.T) {
 	h := newSharedHost(t)
 	must(t, os.Mkdir(h.path("etc"), 0o755))
@@ -134,4 +153,20 @@ func TestServerOfRootLeavesNoTrap(t *testing.T) {
 	}
 	must(t, os.Remove(h.path("home/logs")))
 	h.wantAllOfTheUser()
+}
+
+// The server's data lies behind a link of root's, and its log behind the user's link to standard output.
+func TestServerOfRootInALinkedInstallation(t *testing.T) {
+	h := newSharedHost(t)
+	must(t, os.Symlink("/dev/stdout", h.path("home/audit.log")))
+	h.giveAll("home", serversUser)
+	must(t, os.Mkdir(h.path("disk"), 0o755))
+	must(t, os.Symlink("../disk", h.path("home/linked")))
+	adminPort := testport.Free(t)
+	cmd := paddock("server", "--data-dir", h.path("home/linked"), "--set", "clientPortAddress=127.0.0.1",
+		"--set", fmt.Sprint("clientPort=", testport.Free(t)), "--set", fmt.Sprint("admin.serverPort=", adminPort),
+		"--set", "audit.enable=true", "--set", "auditlog.file="+h.path("home/audit.log"))
+	_, log := startLogged(t, cmd, "msg=serving")
+	log.Await(t, "serverStart")
+	h.run(0, fmt.Sprint("admin set maxClientCnxns=70 --admin 127.0.0.1:", adminPort), 0, "")
 }

@@ -67,10 +67,14 @@ var warnOnce sync.Once
 
 // give only warns of a refusal: the files are good, and some file systems have no owners.
 func (a account) give(f *os.File) {
-	if err := f.Chown(int(a.uid), int(a.gid)); err != nil {
+	err := checkCapabilities()
+	if err == nil {
+		err = errors.Unwrap(f.Chown(int(a.uid), int(a.gid)))
+	}
+	if err != nil {
 		warnOnce.Do(func() {
 			Warn(fmt.Sprintf("root cannot give %s and later files to user %d, who may not be able to use them: %v",
-				f.Name(), a.uid, errors.Unwrap(err)))
+				f.Name(), a.uid, err))
 		})
 	}
 }

@@ -6,6 +6,7 @@ package userdir
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -35,11 +36,30 @@ func (w Writer) OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, e
 		f = os.NewFile(uintptr(fd), name)
 		return w.prepare(p, f, flag)
 	})
-	if err != nil {
-		f.Close()
-		return nil, pathError("open", name, err)
+	if err == nil {
+		return f, nil
 	}
-	return f, nil
+	f.Close()
+	mayBeLog := errors.Is(err, ErrUnsafe) && trustsRootsLinks.Load() && flag&os.O_WRONLY != 0
+	if output := ownOutput(name); mayBeLog && output != "" {
+		return os.OpenFile(output, flag, perm)
+	}
+	return nil, pathError("open", name, err)
+}
+
+// ownOutput returns the system's name for the pipe or terminal of this process that name leads to, or "".
+// Images link a server's log to /dev/stdout, and then give the directory to a user, the link included.
+func ownOutput(name string) string {
+	target, err := os.Stat(name)
+	if err != nil || target.Mode().IsRegular() {
+		return ""
+	}
+	for _, output := range []string{"/dev/stdout", "/dev/stderr"} {
+		if info, err := os.Stat(output); err == nil && os.SameFile(info, target) {
+			return output
+		}
+	}
+	return ""
 }
 
 // prepare empties a file that was just opened, and gives it away, as far as the flags say so.

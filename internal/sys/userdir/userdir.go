@@ -30,6 +30,7 @@ var trustsRootsLinks atomic.Bool
 
 // TrustRootsLinks makes this process follow each link that belongs to root. It is for a server that runs as root:
 // Apache's archive unpacks as some user's, and root then links its data and logs to other disks.
+// The process also follows any link to its own standard output or error, unless that is a file.
 func TrustRootsLinks() { trustsRootsLinks.Store(true) }
 
 // A Writer creates files for a user. The zero value creates them for the user of their directory.

@@ -237,23 +237,31 @@ func TestSwappedDirectoryLeadsNowhere(t *testing.T) {
 	}
 }
 
+// Root keeps what it cannot give away, and what it could not use afterwards.
 func TestRefusedOwnerIsAWarning(t *testing.T) {
-	enterHost(t)
-	var warnings []string
-	defer func(usual func(string)) { Warn = usual }(Warn)
-	Warn = func(text string) { warnings = append(warnings, text) }
-	warnOnce = sync.Once{}
+	for _, lacking := range []int{unix.CAP_CHOWN, unix.CAP_DAC_OVERRIDE, unix.CAP_FOWNER} {
+		t.Run(fmt.Sprint(lacking), func(t *testing.T) {
+			enterHost(t)
+			must(t, os.Chmod("home", 0o777))
+			var warnings []string
+			defer func(usual func(string)) { Warn = usual }(Warn)
+			Warn = func(text string) { warnings = append(warnings, text) }
+			warnOnce = sync.Once{}
 
-	runtime.LockOSThread() // the thread lacks a capability, and ends with the test
-	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var capabilities [2]unix.CapUserData
-	must(t, unix.Capget(&header, &capabilities[0]))
-	capabilities[0].Effective &^= 1 << unix.CAP_CHOWN
-	must(t, unix.Capset(&header, &capabilities[0]))
-	must(t, WriteFile("home/first", nil, 0o600))
-	must(t, WriteFile("home/second", nil, 0o600))
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "home/first and later files to user 54321") {
-		t.Errorf("the warnings are %q", warnings)
+			runtime.LockOSThread() // the thread lacks a capability, and ends with the test
+			header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+			var capabilities [2]unix.CapUserData
+			must(t, unix.Capget(&header, &capabilities[0]))
+			capabilities[0].Effective &^= 1 << lacking
+			must(t, unix.Capset(&header, &capabilities[0]))
+			must(t, Mkdir("home/first", 0o700))
+			must(t, WriteFile("home/second", nil, 0o600))
+			must(t, WriteFile("home/first/file", nil, 0o600))
+			must(t, SetTime("home/second", time.Unix(1, 0)))
+			if len(warnings) != 1 || !strings.Contains(warnings[0], "home/first and later files to user 54321") {
+				t.Errorf("the warnings are %q", warnings)
+			}
+		})
 	}
 }
 

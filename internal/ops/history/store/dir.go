@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
@@ -40,13 +41,22 @@ func (d Dir) Get(_ context.Context, name string) (io.ReadCloser, string, error) 
 }
 
 func (d Dir) Put(_ context.Context, name string, data []byte, _ string) (string, error) {
-	if err := userdir.MkdirAll(d.Path(path.Dir(name)), 0o700); err != nil {
+	if err := d.writer().MkdirAll(d.Path(path.Dir(name)), 0o700); err != nil {
 		return "", err
 	}
 	if err := vfs.ReplaceFile(disk, d.Path(name), data, 0o600); err != nil {
 		return "", err
 	}
 	return "", disk.SyncDir(string(d))
+}
+
+// writer gives root's folders to the user whose runs must read them. In a directory that root shares with a group, only
+// the lock tells who that is. Where all may write, anybody could make the lock, and would get the backups.
+func (d Dir) writer() userdir.Writer {
+	if info, err := os.Stat(string(d)); err != nil || info.Mode()&0o002 != 0 {
+		return userdir.Writer{}
+	}
+	return userdir.Writer{Like: d.Path(dirlock.Name)}
 }
 
 // Delete also removes a folder with its last object, as S3 does.

@@ -7,3 +7,5 @@ package userdir
 import "golang.org/x/sys/unix"
 
 const forSearch = unix.O_RDONLY
+
+func checkCapabilities() error { return nil }
