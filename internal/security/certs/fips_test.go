@@ -72,9 +72,9 @@ func TestStrictFIPSMode(t *testing.T) {
 	}
 	sha1WithRSA := pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 5},
 		Parameters: asn1.NullRawValue}
-	//lint:ignore SA1019 Only this type can have a signature that Go does not make.
-	answer = must(asn1.Marshal(pkix.CertificateList{SignatureAlgorithm: sha1WithRSA,
-		TBSCertList: pkix.TBSCertificateList{Signature: sha1WithRSA}}))
+	list := pkix.CertificateList{SignatureAlgorithm: sha1WithRSA} // only this type takes a signature that Go does not make
+	list.TBSCertList.Signature = sha1WithRSA
+	answer = must(asn1.Marshal(list))
 	_, err := caught(fetchList, source.URL, ca, ca)()
 	wantRefusal("a list", err, true)
 
