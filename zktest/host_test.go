@@ -59,7 +59,7 @@ func TestManyAtOnceLeaveTheProcessAlone(t *testing.T) {
 	}
 }
 
-// The server needs snappy for snapshots, and x/sys on Windows.
+// The server needs snappy for snapshots, and x/sys for the calls that package syscall lacks.
 func TestDependencies(t *testing.T) {
 	t.Parallel()
 	for pkg, allowed := range map[string][]string{

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paddock/internal/request/pipeline"
-	"paddock/internal/sys/sock"
 )
 
 // While the pipeline holds a client's request, it asks for the input behind that request, and for the
@@ -103,5 +102,5 @@ func (c *conn) Silence(period time.Duration) time.Duration {
 		probes := net.KeepAliveConfig{Enable: true, Idle: period, Interval: period, Count: unansweredProbes}
 		tcp.SetKeepAliveConfig(probes)
 	}
-	return sock.Silence(tcp)
+	return tcpSilence(tcp)
 }

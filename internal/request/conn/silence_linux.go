@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package sock
+package conn
 
 import (
 	"net"
@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Silence returns for how long neither data nor an acknowledgement has arrived on c, whether or not the
+// tcpSilence returns for how long neither data nor an acknowledgement has arrived on c, whether or not the
 // data has been read. It returns 0 if that is unknown.
-func Silence(c *net.TCPConn) (d time.Duration) {
-	raw := rawConn(c)
-	if raw == nil {
+func tcpSilence(c *net.TCPConn) (d time.Duration) {
+	raw, err := c.SyscallConn()
+	if err != nil {
 		return 0
 	}
 	raw.Control(func(fd uintptr) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package sock
+package conn
 
 import (
 	"net"
@@ -9,7 +9,7 @@ import (
 )
 
 // Bytes count when they arrive, not when they are read.
-func TestSilence(t *testing.T) {
+func TestTCPSilence(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestSilence(t *testing.T) {
 	c.Read(make([]byte, 1))
 	time.Sleep(pause)
 	c.Read(make([]byte, 1))
-	if got := Silence(c.(*net.TCPConn)); got < pause-grain || got > time.Since(sent)+grain {
+	if got := tcpSilence(c.(*net.TCPConn)); got < pause-grain || got > time.Since(sent)+grain {
 		t.Errorf("the silence is %v, %v after the last bytes", got, time.Since(sent))
 	}
 }

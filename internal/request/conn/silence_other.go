@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !linux
+
+package conn
+
+import (
+	"net"
+	"time"
+)
+
+// tcpSilence returns 0: this system does not say when an acknowledgement has arrived.
+func tcpSilence(*net.TCPConn) time.Duration { return 0 }
