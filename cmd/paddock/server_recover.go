@@ -22,9 +22,9 @@ import (
 
 func serverRecoverCommand() *cobra.Command {
 	var goneItems []string
-	var dryRun bool
+	var dryRun, takeBack bool
 	cmd := &cobra.Command{
-		Use:   "recover zoo.cfg --gone ID,...",
+		Use:   "recover zoo.cfg {--gone ID,... | --take-back}",
 		Short: "go on with the survivors of an ensemble that has lost its quorum for good",
 		Long: `Prepare a stopped survivor to go on without the servers of --gone. First leave only
 the survivors in its server lines, and make observers participants. Run the command
@@ -36,6 +36,9 @@ sessions. Writes that only the lost servers had are given up. Those servers stay
 when they return, and keep their files. While they cannot reach a survivor, they can
 still serve: never use this command for a site that is only cut off.
 
+--take-back is for the other side, after a rehearsal or a mistake. Stop the recovered
+servers, and run it on each stopped server that stays out. That server keeps its data.
+
 The command refuses if this server runs, if a server of --gone answers, or if the
 survivors are a quorum. The exit status is then 1.`,
 		Example: `  paddock server recover zoo.cfg --gone 1,2,3 --dry-run`,
@@ -45,7 +48,10 @@ survivors are a quorum. The exit status is then 1.`,
 			if err != nil {
 				return &exitError{2, fmt.Errorf("--gone: %w", err)}
 			}
-			if len(gone) == 0 {
+			switch {
+			case takeBack && len(gone) > 0:
+				return &exitError{2, errors.New("give either --gone or --take-back")}
+			case !takeBack && len(gone) == 0:
 				return &exitError{2, errors.New("--gone must name the servers that are lost")}
 			}
 			cfg, err := shellenv.LoadConfig(config.Source{File: args[0], Env: os.Getenv})
@@ -54,7 +60,12 @@ survivors are a quorum. The exit status is then 1.`,
 			}
 			// The server must read its list, also in a directory of root's.
 			files := vfs.OSFor(datadir.Files(cfg.DataDir))
-			report, err := recovery.Stopped(cmd.Context(), cfg, gone, dryRun, files, recovery.DialTCP)
+			var report string
+			if takeBack {
+				report, err = recovery.TakeBack(cmd.Context(), cfg, dryRun, files, recovery.DialTCP)
+			} else {
+				report, err = recovery.Stopped(cmd.Context(), cfg, gone, dryRun, files, recovery.DialTCP)
+			}
 			if errors.Is(err, recovery.ErrRuns) {
 				return fmt.Errorf("%w%s", err, whatItKnows(cmd.Context(), cfg.ClientAddr))
 			}
@@ -66,6 +77,7 @@ survivors are a quorum. The exit status is then 1.`,
 		},
 	}
 	cmd.Flags().StringSliceVar(&goneItems, "gone", nil, "the `IDS` of the lost voters; ID=HOST:PORT:PORT gives an address that the files here lack")
+	cmd.Flags().BoolVar(&takeBack, "take-back", false, "let a server that stays out for a recovery serve its own data again")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "check and print where the data ends, and change nothing")
 	return cmd
 }

@@ -39,6 +39,10 @@ groups:
         expr: paddock_tree_differs == 1 or paddock_stays_out == 1 or digest_mismatches_count > 0 and on (job, instance) paddock_ready
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has other data than its ensemble. Run paddock doctor."}
+      - alert: PaddockSecondEnsemble
+        expr: paddock_second_ensemble == 1
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} serves beside a second leader of its ensemble. Run paddock doctor, and stop one side."}
       - alert: PaddockSlowDisk
         expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100 and on (job, instance) paddock_ready
         for: 5m

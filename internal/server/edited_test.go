@@ -3,6 +3,7 @@
 package server_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
@@ -11,51 +12,168 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
+	"paddock/zk"
 )
 
-// Five voters shrink to three by rolling restarts. The leader is not in the new list, so the first two
-// servers with that list could elect a second one. The simulator has the other runbooks.
-func TestShorterListWaitsBesideItsLeader(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		c := newCluster(t, "ppppp", "")
-		c.Start(3, 4, 5)
-		leader := c.Leader()
-		c.Start(1, 2)
-		c.create(c.connect(), "/before")
-		c.agree()
-		if leader <= 3 {
-			t.Fatalf("server %d leads, which the new list names", leader)
-		}
-		c.Members = c.Members[:3]
-		edit := func(sid int) {
-			c.Stop(sid)
-			c.must(os.Remove(c.Server(sid).ConfigFile()))
-			c.Start(sid)
-		}
-		edit(1)
-		edit(2)
-		time.Sleep(time.Minute)
-		for _, sid := range []int{1, 2} {
-			c.said(sid, "leads with the voters [1 2 3 4 5]")
-			err := c.Server(sid).Local().Driver().Behind(time.Second)
-			if err == nil || !strings.Contains(err.Error(), "no second quorum") {
-				t.Fatalf("server %d is not ready because of %v", sid, err)
-			}
-		}
-		c.create(c.connect(leader), "/meanwhile")
+func (c *cluster) lineageID(sid int) string {
+	return c.Server(sid).Local().Health().LineageStatus.Lineage.ID
+}
 
-		// Servers 1 and 2 are a quorum of their list, and lack the last write until server 3 is back.
-		c.Stop(3)
-		time.Sleep(time.Minute)
-		c.said(1, "the servers [4 5] have newer data")
-		c.must(os.Remove(c.Server(3).ConfigFile()))
-		c.Start(3)
+// shrinksBesideLeader returns five voters whose leader is not among the first three, and edits the list for later starts.
+func shrinksBesideLeader(t *testing.T) (c *cluster, edit func(sid int)) {
+	c = newCluster(t, "ppppp", "")
+	c.Start(3, 4, 5)
+	leader := c.Leader()
+	c.Start(1, 2)
+	c.create(c.connect(), "/before")
+	c.agree()
+	if leader <= 3 {
+		t.Fatalf("server %d leads, which the new list names", leader)
+	}
+	c.Members = c.Members[:3]
+	return c, func(sid int) {
+		if c.Server(sid).Running() {
+			c.Stop(sid)
+		}
+		c.must(os.Remove(c.Server(sid).ConfigFile()))
+		c.Start(sid)
+	}
+}
+
+// Five voters shrink to three as the manual says. The simulator has the other runbooks.
+func TestShorterListGetsReadyBesideItsLeader(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, edit := shrinksBesideLeader(t)
+		id := c.lineageID(1)
+		for sid := 1; sid <= 3; sid++ {
+			edit(sid)
+			c.has(sid, "/before")
+		}
+		c.create(c.connect(1), "/meanwhile")
 		c.Stop(4)
 		c.Stop(5)
 		c.has(1, "/before", "/meanwhile")
+		if now := c.lineageID(1); now != id {
+			t.Errorf("the lineage %s has followed %s", now, id)
+		}
+	})
+}
+
+// Servers 1 and 2 are a quorum of their list, and lack the last write until server 3 is back.
+func TestShorterListWaitsForALateVoter(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, edit := shrinksBesideLeader(t)
+		c.Stop(1)
+		c.Stop(2)
+		c.create(c.connect(3), "/meanwhile")
+		c.agree()
+		c.Stop(4)
+		c.Stop(5)
+		c.Stop(3)
+		edit(1)
+		edit(2)
+		c.servesNobody(1)
+		c.awaitReadiness(2, "the servers [3] may have writes")
+		edit(3)
+		c.has(1, "/before", "/meanwhile")
+	})
+}
+
+// A dead member is replaced under a new id. The voter with the old list could not follow the new server.
+func TestReplacedMemberNeedsNoWait(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newClusterWithFiles(t, "pppp", "")
+		for sid := 1; sid <= 3; sid++ {
+			c.must(c.editList(sid, 1, 2, 3))
+		}
+		c.create(c.connect(1), "/before")
+		c.Stop(3)
+		c.must(c.editList(4, 1, 2, 4))
+		c.has(4, "/before")
+		id := c.lineageID(4)
+		follower := 3 - c.Leader()
+		c.Stop(follower)
+		time.Sleep(3 * time.Second)
+		began := time.Now()
+		c.must(c.editList(follower, 1, 2, 4))
+		c.has(follower, "/before")
+		now := c.lineageID(follower)
+		if took := time.Since(began); took > 3*time.Second || now != id {
+			t.Errorf("after %v the lineage %s has followed %s", took, now, id)
+		}
+	})
+}
+
+// The voters get new ids while one is down. They wait for it once, as all do that have another server's directory.
+func TestRenumberedMajorityGoesOn(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newClusterWithFiles(t, "pppppp", "")
+		for sid := 1; sid <= 3; sid++ {
+			c.must(c.editList(sid, 1, 2, 3))
+		}
+		c.create(c.connect(1), "/before")
+		c.agree()
+		synctest.Wait()
+		c.kill(1, 2, 3)
+		began := time.Now()
+		for _, sid := range []int{4, 5} {
+			c.must(os.RemoveAll(c.file(sid, "")))
+			c.must(os.CopyFS(c.file(sid, ""), os.DirFS(c.file(sid-3, ""))))
+			c.must(c.editList(sid, 4, 5, 6))
+		}
+		c.has(4, "/before")
+		if took := time.Since(began); took > 15*time.Second {
+			t.Errorf("they serve after %v", took)
+		}
+	})
+}
+
+// Two of four voters are lost with a proposal, and the others go on with their own list.
+func TestLostHalfJoinsAgain(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, net := newCluster(t, "pppp", ""), testnet.Of(t)
+		c.Start(2, 3, 4)
+		client := c.connect(c.Leader())
+		c.Start(1)
+		c.create(client, "/before")
+		c.agree()
+		net.Partition(1, 2)
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		if _, err := client.Create(ctx, "/proposed", nil, zk.OpenACL, 0); err == nil {
+			t.Fatal("a write was acknowledged without a quorum")
+		}
+		c.kill(1, 2, 3, 4)
+		net.Partition()
+		c.must(c.editList(1, 1, 2))
+		c.must(c.editList(2, 1, 2))
+		c.create(c.connect(1), "/during")
+		c.Start(3, 4)
+		c.has(4, "/before", "/during")
+		c.lacks(4, "/proposed")
+	})
+}
+
+// Three voters have shrunk to one, and the retired hosts boot again.
+func TestRetiredVotersFollowTheSurvivor(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := threeWithData(t, "standaloneEnabled=false")
+		survivor := c.Leader()
+		c.kill(others(survivor)...)
+		c.must(c.editList(survivor, survivor))
+		c.create(c.connect(survivor), "/after")
+		epoch := c.Server(survivor).Local().Health().Epoch
+		c.Start(others(survivor)...)
+		for sid := 1; sid <= 3; sid++ {
+			c.has(sid, "/before", "/after")
+		}
+		if now := c.Server(survivor).Local().Health().Epoch; now != epoch {
+			t.Errorf("the epoch %d has followed %d", now, epoch)
+		}
 	})
 }
 
@@ -224,47 +342,64 @@ func TestCopyOfAMemberRunsAlone(t *testing.T) {
 	})
 }
 
-// The mistyped server has drawn a lineage id of its own before the others start.
-func TestListOfOneOnApachesDataStepsDown(t *testing.T) {
+// raisesAlarm checks that a member's leader serves, and tells of a second ensemble in each way.
+func (c *cluster) raisesAlarm(member int, text string) {
+	c.t.Helper()
+	sid := int(c.Server(member).Local().Health().Leader)
+	c.said(sid, "a second ensemble serves beside this one")
+	c.statusSays(sid, text)
+	if err := c.Server(sid).Local().Driver().Behind(time.Minute); err != nil {
+		c.t.Errorf("server %d is not ready: %v", sid, err)
+	}
+	for word, want := range map[string]string{"mntr": "zk_paddock_second_ensemble\t1", "diag": `"second_ensemble"`} {
+		if got := wordOn(mustDial(c.t, c.Addr(sid)), word); !strings.Contains(got, want) {
+			c.t.Errorf("%s of server %d lacks %s", word, sid, want)
+		}
+	}
+}
+
+// The mistyped server has drawn a lineage id of its own, and lacks a write of the others.
+func TestListOfOneOnApachesDataRaisesTheAlarm(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c := threeWithData(t, "standaloneEnabled=false")
+		c := threeWithData(t, "standaloneEnabled=false\n4lw.commands.whitelist=*")
+		c.Stop(3)
+		c.create(c.connect(1), "/missed")
 		c.stopAll()
 		c.inherit()
 		c.must(c.editList(3, 3))
 		c.has(3, "/before")
 		c.Start(1, 2)
-		c.said(3, "leads with the voters [1 2 3]")
-		c.servesNobody(3)
-		c.has(1, "/before")
+		c.has(1, "/before", "/missed")
+		c.raisesAlarm(3, "leads the voters [1 2 3]")
+		c.raisesAlarm(1, "server 3 leads the voters [3]")
 	})
 }
 
-// Two leaders with two voters each have begun in a partition. The longer list stays, whichever sids lead.
+// Each half has gone on in a partition. Neither stops the other, and neither is truncated when the lists are equal again.
 func TestSidesOfEqualSize(t *testing.T) {
-	for name, lists := range map[string][2][]int{
-		"the lower sids stay":  {{1, 2, 4}, {3, 4}},
-		"the higher sids stay": {{3, 4, 2}, {1, 2}},
-	} {
-		runInBubble(t, name, func(t *testing.T) {
-			c, net := newCluster(t, "pppp", ""), testnet.Of(t)
-			c.Start()
-			c.create(c.connect(c.Leader()), "/before")
-			c.agree()
-			c.stopAll()
-			net.Partition(1, 2)
-			for _, list := range lists {
-				c.must(c.editList(list[0], list...))
-				c.must(c.editList(list[1], list...))
-				c.has(list[0], "/before")
-			}
-			net.Partition()
-			stays, yields := lists[0], lists[1]
-			time.Sleep(20 * time.Second)
-			c.servesNobody(yields[0])
-			c.servesNobody(yields[1])
-			c.create(c.connect(stays[0]), "/after")
-		})
-	}
+	servertest.Bubble(t, func(t *testing.T) {
+		c, net := newCluster(t, "pppp", "4lw.commands.whitelist=*"), testnet.Of(t)
+		c.Start()
+		c.create(c.connect(c.Leader()), "/before")
+		c.agree()
+		c.stopAll()
+		net.Partition(1, 2)
+		for _, list := range [][]int{{1, 2, 4}, {3, 4}} {
+			c.must(c.editList(list[0], list...))
+			c.must(c.editList(list[1], list...))
+			c.create(c.connect(list[0]), fmt.Sprint("/at-", list[0]))
+		}
+		net.Partition()
+		c.raisesAlarm(2, "leads the voters [3 4]")
+		c.raisesAlarm(4, "Both sides have the writes up to zxid 0x1")
+		c.has(1, "/at-1")
+		c.has(3, "/at-3")
+
+		c.kill(3, 4)
+		c.await("the end of the alarm", func() bool { return c.status(c.Addr(2))[0].State == words.Ready })
+		c.must(c.editList(4, 1, 2, 4))
+		c.staysOut(4, "a minority with an edited list")
+	})
 }
 
 // The new weights make server 1 a quorum by itself, and the old ones let the others go on without it.

@@ -51,7 +51,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 			Tick: cfg.TickTime, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, ConnectLimit: e.ConnectToLearnerMasterLimit,
 			MinNotify: e.MinNotify, MaxNotify: e.MaxNotify,
 			Heartbeat: min(heartbeat, cfg.TickTime/4), Suspect: suspectAfter,
-			Quick: e.QuickFailover && e.OraclePath == "", Keeper: cfg.KeeperFeatures,
+			Quick: e.QuickFailover && e.OraclePath == "", HasOracle: e.OraclePath != "", Keeper: cfg.KeeperFeatures,
 			Window: cfg.CommitLogCount, ForceSnap: e.ForceSnapshotSync, DiskSync: sizeFactor(cfg) >= 0,
 			WindowBytes: s.memory.buffer(),
 			Reconfig:    e.ReconfigEnabled, Rand: rand.New(rand.NewSource(rand.Int63())),

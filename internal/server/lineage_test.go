@@ -655,9 +655,15 @@ func TestSoleVoterReturnsToNewVoters(t *testing.T) {
 			} else {
 				c.Kill(1)
 			}
+			c.awaitReadiness(3, "the servers [1] may have writes")
+			c.kill(2, 3)
+			c.must(c.editList(2, 2, 3))
+			c.must(c.editList(3, 2, 3))
 			later := c.fill(c.connect(2), "later", 3)
 			c.must(os.Remove(c.Server(1).ConfigFile()))
 			if writesAlone {
+				c.list(2, 1, 2, 3) // for their next start
+				c.list(3, 1, 2, 3)
 				c.refuses("a list of one voter", paths)
 				return
 			}

@@ -42,10 +42,9 @@ func (s *Server) checkShrunkList(security credentials.Security) error {
 	if err != nil { // as with a copy of the directory, on another machine or beside its member
 		s.log.Info("this server was a member of an ensemble, and cannot hear whether that ensemble still serves", "err", err)
 	}
-	record := fixedlist.Record{LastServed: note.LastServed, LastWeights: note.LastWeights, BehindAt: note.BehindAt}
 	own := quorum.Position{Epoch: dir.Current, Zxid: int64(dir.Last)}
 	reports := reportsOfOwnHistory(self.ID, note.Card(dir.Last, dir.Current), calls)
-	view := fixedlist.ViewOf(self.ID, record, e.Members, own, reports)
+	view := fixedlist.ViewOf(self.ID, zab.ListRecord(note), e.Members, own, reports)
 	if view.Objection(own) == "" {
 		return nil
 	}

@@ -295,6 +295,7 @@ func TestStatusSeesTwoLeaders(t *testing.T) {
 func TestReturnToTheReplacedHistory(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := twoSites(t, "ppppp", "")
+		id := c.oneLineage()
 		c.kill(survivors...)
 		c.create(c.connect(1), "/lost")
 		c.kill(lostSite...)
@@ -314,12 +315,23 @@ func TestReturnToTheReplacedHistory(t *testing.T) {
 			c.list(sid, 1, 2, 3, 4, 5)
 		}
 		for _, sid := range lostSite {
-			c.must(os.Remove(c.file(sid, datadir.LineageFile)))
+			for _, want := range []string{"dry run", "is taken back", "stays out for no recovery"} {
+				got, err := recovery.TakeBack(t.Context(), c.load(sid), want == "dry run", vfs.OS, c.dialer)
+				if err != nil || !strings.Contains(got, want) {
+					t.Fatalf("server %d: got %q and %v, want %q", sid, got, err, want)
+				}
+			}
 		}
 		c.Start(lostSite...)
 		c.Leader()
+		if _, err := recovery.TakeBack(t.Context(), c.load(1), false, vfs.OS, c.dialer); err == nil {
+			t.Error("the command has run beside its server")
+		}
 		c.Start(survivors...)
 		c.has(4, "/before", "/lost")
+		if now := c.oneLineage(); now != id {
+			t.Errorf("the lineage %s has followed %s", now, id)
+		}
 	})
 }
 
@@ -484,6 +496,8 @@ func TestRecoveryOfApachesFiles(t *testing.T) {
 func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := twoSites(t, "ppppp", "")
+		c.kill(survivors...)
+		c.create(c.connect(1), "/missed")
 		c.kill(lostSite...)
 		c.goOn()
 		c.create(c.connect(4), "/outage")
@@ -491,10 +505,10 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 
 		c.Start(lostSite...)
 		c.create(c.connect(1), "/returned")
-		time.Sleep(time.Minute)
+		c.raisesAlarm(1, "leads the voters [4 5]")
+		c.raisesAlarm(4, "leads the voters [1 2 3 4 5]")
+		c.kill(survivors...)
 		for _, sid := range survivors {
-			c.awaitReadiness(sid, "leads with the voters [1 2 3 4 5]")
-			c.Kill(sid)
 			c.list(sid, 1, 2, 3, 4, 5)
 			c.Start(sid)
 			c.staysOut(sid, "a minority with an edited list")
@@ -545,13 +559,37 @@ func TestEverySurvivorCallsTheLostServers(t *testing.T) {
 		c.goOn(4)
 		c.create(c.connect(5), "/outage")
 		c.kill(survivors...)
-		c.Start(lostSite...)
-		c.Leader()
-		time.Sleep(10 * time.Second)
 		c.Start(5)
-		for _, sid := range lostSite {
-			c.staysOut(sid, wasReplaced)
-		}
+		time.Sleep(10 * time.Second)
+		c.Start(1)
+		c.staysOut(1, wasReplaced)
+	})
+}
+
+// The standby was recovered for a rehearsal, and returns with its files. Production did not hear it serve.
+func TestEndedRehearsalStopsNobody(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		usual, err := os.ReadFile(c.Server(4).ConfigFile())
+		c.must(err)
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.create(c.connect(4), "/rehearsed")
+		c.kill(survivors...)
+		c.Start(lostSite...)
+		c.create(c.connect(1), "/during")
+
+		c.Start(5) // with the list of the rehearsal
+		time.Sleep(10 * time.Second)
+		c.has(1, "/during")
+		c.Kill(5)
+		c.must(os.WriteFile(c.Server(4).ConfigFile(), usual, 0o600))
+		c.Start(4)
+		c.kill(lostSite...)
+		c.Start(lostSite...)
+		time.Sleep(10 * time.Second)
+		c.has(1, "/during")
+		c.staysOut(4, "another history")
 	})
 }
 

@@ -206,6 +206,20 @@ func (c *Check) Rejects(sid int64) bool {
 	return card != nil && !c.Card().Accepts(c.sid, *card, c.ownRelation(sid))
 }
 
+// IsContinuedBy reports whether another server is known to go on with this server's history. That is more than
+// not to reject it: data without a settled id would follow a leader that lacks its writes.
+func (c *Check) IsContinuedBy(sid int64) bool {
+	card := c.server(sid).card
+	if card == nil {
+		return false
+	}
+	relation := c.ownRelation(sid)
+	if c.Rejects(sid) { // a second leader must not begin before the comparison has ended
+		return relation == lineage.Pending && c.Card().ContinuedBy(*card)
+	}
+	return (c.own.Settled && card.Settled) || relation == lineage.Prefix
+}
+
 // Foreign reports whether neither this server nor the other may follow the other one.
 func (c *Check) Foreign(sid int64) bool {
 	if c.StaysOut() || c.partedByRequest(sid) {

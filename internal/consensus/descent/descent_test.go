@@ -5,6 +5,7 @@ package descent
 import (
 	"testing"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
@@ -162,7 +163,7 @@ func TestSeededVoter(t *testing.T) {
 	check("with a silent voter", true, Restraint{Abstains: true}, 257)
 	check("after the wait", false, Restraint{}, 257)
 	meet(seed, ahead)
-	check("with all voters", true, Restraint{Floor: Rank{1, ahead.log[8].Zxid}}, 0)
+	check("with all voters", true, Restraint{Floor: quorum.Position{Epoch: 1, Zxid: int64(ahead.log[8].Zxid)}}, 0)
 
 	if note := seed.Take(settled, 2); !note.Seeded(1) || !seed.Serves(false) {
 		t.Error("a restart before it serves would end the wait")

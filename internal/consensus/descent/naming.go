@@ -35,6 +35,8 @@ func (n *Naming) Admitted(own, learner lineage.Card) (take *lineage.Lineage, cha
 		return nil, false
 	case n.successor != nil || own.Recovering() || own.Replaces(learner):
 		return nil, false // the learner's id is the one that this history leaves
+	case own.Origin.Unserved && own.ID != learner.ID:
+		return nil, false // under that id, the epoch of this minority would outrank writes that it lacks
 	case own.Seed() && own.ID != learner.ID:
 		changed = n.inherited == nil
 		if changed {
@@ -81,7 +83,9 @@ func latestProposal(own lineage.Card, learners []lineage.Card) lineage.Lineage {
 func latestSuccessor(l lineage.Lineage, cards []lineage.Card) lineage.Lineage {
 	for _, c := range cards {
 		proposal := c.Origin.Unserved && c.Requested == nil && c.Origin.Kind == l.Origin.Kind && c.Origin.Continues == l.Origin.Continues
-		if proposal && c.Epoch > l.Epoch {
+		// The quorums of two minorities with different lists need not overlap, so those must not share an id.
+		sameVoters := l.Origin.Kind == lineage.Recovered || (c.Succession != nil && slices.Equal(c.Succession.Members, l.Succession.Members))
+		if proposal && sameVoters && c.Epoch > l.Epoch {
 			l.ID = c.ID
 			l.Epoch = c.Epoch
 		}

@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
+	"paddock/proto"
 )
 
 // This file has the part of Check in a recovery (docs/internals/decisions/0025-a-successor-replaces-a-lineage.md).
@@ -17,18 +19,25 @@ import (
 // Invariants:
 //   - A server that has heard a successor of its history, and is no survivor, follows and leads no more.
 //   - Only a settled successor has that effect. So a request that was given up stops no healthy majority.
+//   - Only a successor that serves stops a server that serves. So a rehearsal that has ended stops no ensemble.
 
 // StaysOut reports whether this server stays out for a successor.
 func (c *Check) StaysOut() bool { return c.own.ReplacedBy != nil }
 
 // HeardSuccessor shuts this server out if the last card of another server replaces this server's history.
-func (c *Check) HeardSuccessor(from int64) (save bool) {
+// voters are those of that server's list. If they include a voter that is gone, the operator has put the former
+// list back, and a successor that does not serve has been given up.
+func (c *Check) HeardSuccessor(from int64, voters []int64) (save bool) {
 	card := c.server(from).card
 	if card == nil || card.Succession == nil || !card.Settled || c.StaysOut() {
 		return false
 	}
 	own := c.Card()
 	if !card.Replaces(own) || own.Survives(c.sid, *card) {
+		return false
+	}
+	mayBeGivenUp := own.Serving || slices.ContainsFunc(voters, card.Succession.IsGone)
+	if mayBeGivenUp && !card.Serving {
 		return false
 	}
 	c.own.ReplacedBy = &lineage.Replacement{ID: card.ID, Server: from, At: card.Origin.At}
@@ -94,7 +103,7 @@ func (c *Check) GoneAnswers(sid int64) bool {
 }
 
 // Split reports whether one of two servers belongs to a minority that has left the other's ensemble,
-// or both belong to minorities of one ensemble.
+// or both belong to minorities of one ensemble. Sides that began with Apache's data each drew an id, and may be split too.
 func (c *Check) Split(sid int64) bool {
 	own, other := c.Card(), c.server(sid).card
 	if other == nil {
@@ -102,7 +111,23 @@ func (c *Check) Split(sid int64) bool {
 	}
 	bothMinorities := own.Origin.Kind == lineage.Minority && other.Origin.Kind == lineage.Minority
 	leftOneEnsemble := bothMinorities && own.Origin.Continues == other.Origin.Continues
-	return leftOneEnsemble || other.SplitFrom(own) || own.SplitFrom(*other)
+	bothInherited := own.Settled && own.Origin.Kind == lineage.Inherited && other.Origin.Kind == lineage.Inherited
+	return leftOneEnsemble || bothInherited || other.SplitFrom(own) || own.SplitFrom(*other)
+}
+
+// SplitAt returns the last transaction that this server has in common with another, if Split holds, or else 0.
+func (c *Check) SplitAt(sid int64) proto.Zxid {
+	if !c.Split(sid) {
+		return 0
+	}
+	own, other := c.Card(), *c.server(sid).card
+	switch {
+	case own.SplitFrom(other):
+		return own.Origin.At
+	case other.SplitFrom(own):
+		return other.Origin.At
+	}
+	return min(own.Origin.At, other.Origin.At)
 }
 
 // electsSurvivor reports whether this server takes part in a recovery whose successor no voter has settled yet.
@@ -121,11 +146,9 @@ func (c *Check) MissingSurvivors(voters []int64) (missing []int64) {
 	if !c.electsSurvivor(voters) {
 		return nil
 	}
-	for _, sid := range voters {
-		if sid != c.sid && c.server(sid).card == nil {
-			missing = append(missing, sid)
-		}
-	}
+	missing, _ = quorum.Canvass(c.sid, voters, func(sid int64) (quorum.Position, bool) {
+		return quorum.Position{}, c.server(sid).card != nil
+	})
 	return missing
 }
 

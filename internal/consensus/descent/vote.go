@@ -7,18 +7,18 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
-	"paddock/proto"
 )
 
-// Rank orders histories as an election does.
-type Rank struct {
-	Epoch int64 // currentEpoch
-	Zxid  proto.Zxid
+func positionOf(c lineage.Card) quorum.Position {
+	return quorum.Position{Epoch: c.CurrentEpoch, Zxid: int64(c.Zxid)}
 }
 
-func (r Rank) above(o Rank) bool {
-	return r.Epoch > o.Epoch || (r.Epoch == o.Epoch && r.Zxid > o.Zxid)
+// claimedPosition returns the position with which this server stands for election: see continueEpoch.
+func (c *Check) claimedPosition() quorum.Position {
+	at := c.log.Position()
+	return quorum.Position{Epoch: max(at.CurrentEpoch, c.continued), Zxid: int64(at.Last)}
 }
 
 // Restraint is how data that came from no leader changes a server's first vote. The zero value changes
@@ -28,7 +28,7 @@ type Restraint struct {
 	Abstains bool
 	// Floor, if it is set, is the best data of another voter. The server is no candidate, and votes only
 	// for data that is as good.
-	Floor Rank
+	Floor quorum.Position
 	// Epoch, if it is later than the server's currentEpoch, takes its place in the election.
 	Epoch int64
 }
@@ -50,22 +50,18 @@ func (c *Check) Restraint(voters []int64, heard func(sid int64) bool, waits bool
 	if !awaitsVoters {
 		return r
 	}
-	best := Rank{max(own.CurrentEpoch, r.Epoch), own.Zxid}
-	for _, sid := range voters {
-		if sid == c.sid {
-			continue
-		}
+	silent, best := quorum.Canvass(c.sid, voters, func(sid int64) (data quorum.Position, answered bool) {
 		card := c.server(sid).card
-		if !heard(sid) || c.ownRelation(sid) == lineage.Pending {
-			return Restraint{Abstains: true}
+		if card != nil && !card.Blank() && !c.Rejects(sid) {
+			data = positionOf(*card)
 		}
-		if card == nil || card.Blank() || c.Rejects(sid) {
-			continue
-		}
-		if rank := (Rank{card.CurrentEpoch, card.Zxid}); rank.above(best) {
-			best = rank
-			r.Floor = rank
-		}
+		return data, heard(sid) && c.ownRelation(sid) != lineage.Pending
+	})
+	if len(silent) > 0 {
+		return Restraint{Abstains: true}
+	}
+	if best.After(c.claimedPosition()) {
+		r.Floor = best
 	}
 	return r
 }
@@ -122,7 +118,7 @@ func (c *Check) Opposes(sid int64) bool {
 		return s.card.ID != "" // a new empty server votes for any candidate
 	}
 	own, relation := c.Card(), c.relationOf(sid, *s.card)
-	outranked := Rank{max(own.CurrentEpoch, c.continued), own.Zxid}.above(Rank{s.card.CurrentEpoch, s.card.Zxid})
+	outranked := c.claimedPosition().After(positionOf(*s.card))
 	mayVote := relation == lineage.Pending || (outranked && s.card.Accepts(sid, own, relation))
 	return !s.looks || !mayVote
 }

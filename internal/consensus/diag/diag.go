@@ -29,6 +29,7 @@ type Diagnostics struct {
 	Lineage *lineage.Card `json:"lineage,omitempty"`
 	Outside string        `json:"stays_out,omitempty"` // both histories, if the member stays out
 	Remedy  string        `json:"remedy,omitempty"`
+	Rival   string        `json:"second_ensemble,omitempty"` // both sides, if another leader serves the same history
 
 	RecoveryWaits string `json:"recovery_waits,omitempty"` // why its recovery has not begun, and the remedy
 

@@ -22,6 +22,7 @@ type Status struct {
 	Zxid        proto.Zxid       `json:"zxid,omitempty"`  // the last logged
 	LastServed  []int64          `json:"lastServed,omitempty"`
 	LastWeights quorum.Weighting `json:"lastWeights,omitempty"`
+	Was         *int64           `json:"was,omitempty"` // see Options
 
 	Followers []int64 `json:"followers,omitempty"` // of a serving leader, with that leader
 	Waits     bool    `json:"waits,omitempty"`     // the sender is elected, and waits for the last served voters
@@ -34,17 +35,28 @@ type Report struct {
 	Weights quorum.Weighting   // likewise
 	Vote    proto.Notification // without the text of the list
 	Status  *Status            // nil from Apache's server and earlier paddocks
+
+	Continues bool // the sender is known to go on with this server's history
+	Apart     bool // an edited list has parted the two histories, so the report counts only for View.Rival
 }
 
 func (r Report) leads() bool { return r.Vote.State == proto.Leading && r.Vote.Leader == r.Sid }
 
-// position returns how far the sender's data has come. known is false if the sender does not say
+// leadsQuorum reports whether the sender says that it serves with a quorum of its own list.
+func (r Report) leadsQuorum() bool {
+	follows := func(sid int64) bool { return slices.Contains(r.Status.Followers, sid) }
+	return r.leads() && r.Status != nil && r.Weights.Membership(r.Voters).Quorum(follows)
+}
+
+// position returns how far the sender's data has come at most. known is false if the sender does not say
 // that, or has no data and so may have lost some.
 func (r Report) position() (p quorum.Position, known bool) {
-	if r.Status == nil {
-		return p, false
+	switch {
+	case r.Status != nil:
+		p = quorum.Position{Epoch: r.Status.Epoch, Zxid: int64(r.Status.Zxid)}
+	case r.Vote.State == proto.Looking: // it votes for no data that is older than its own
+		p = quorum.Position{Epoch: r.Vote.PeerEpoch, Zxid: int64(r.Vote.Zxid)}
 	}
-	p = quorum.Position{Epoch: r.Status.Epoch, Zxid: int64(r.Status.Zxid)}
 	return p, p.Epoch > 0 || p.Zxid > 0
 }
 
@@ -68,11 +80,14 @@ func (r *Remote) Voters() ([]int64, quorum.Weighting) { return r.report.Voters, 
 // Options are the settings of a Tracker.
 type Options struct {
 	Self int64
+	Was  *int64 // the id that has logged this server's data, if that is another
 
 	// Period is the time between two messages to a server that needs them. A report counts for three periods.
 	Period time.Duration
-	// Patience is how long a leader with an edited list waits for last served voters that say nothing.
+	// Patience is how long a leader with an edited list listens for last served voters that say nothing.
 	Patience time.Duration
+
+	HasOracle bool
 }
 
 // ReportLife is how long a report counts. A server that needs to reach this one calls within that time.
@@ -83,17 +98,21 @@ type Record struct {
 	LastServed  []int64          // sorted; nil if this server has not served with a fixed list
 	LastWeights quorum.Weighting // of those voters
 	BehindAt    proto.Zxid       // this server's last transaction when View.Behind became true, or 0
+
+	// NextVoters are those of a leader that may have served after LastServed, or nil: see Tracker.Proposes.
+	NextVoters  []int64
+	NextWeights quorum.Weighting
 }
 
 // Tracker knows the voters that this server last served with, and the recent reports of the others.
 //
 // Invariants, for servers whose reports reach each other:
-//   - A server elects no leader beside a serving leader that a majority of the last served voters follows.
+//   - A server elects no leader beside a serving leader that goes on with its history.
 //   - A leader with an edited list begins no epoch while the last served voters could have a leader
 //     of their own, or have a write that the leader lacks.
+//   - If the absent voters may have committed more, every listed voter has answered before the epoch begins.
 //   - If all lists and the last served voters are equal, the Tracker decides nothing.
-//   - A server that has fallen silent holds nothing up for more than three periods, or Options.Patience
-//     if a list was edited. The exception is a server that may have taken committed writes with it.
+//   - The Tracker stops no quorum that serves.
 type Tracker struct {
 	opt     Options
 	remotes iter.Seq[*Remote]
@@ -134,10 +153,36 @@ func (t *Tracker) Waits(v View) (fellBehind bool) {
 	return t.record.BehindAt != was
 }
 
+// Proposes records the voters of a leader whose epoch this server is about to save. If it reports a change, the
+// caller must keep the Record on disk before that epoch.
+//
+// An edit is agreed like a reconfig. The leader serves when a majority of the last served voters has saved the new
+// ones, and until a server has served, both count. Otherwise a voter that crashed here could later make a quorum of
+// the old list, beside one of the new list and under the same lineage. One would truncate the writes of the other.
+func (t *Tracker) Proposes(voters []int64, weights quorum.Weighting) (changed bool) {
+	r := &t.record
+	isLast := slices.Equal(r.LastServed, voters) && r.LastWeights.Equal(weights)
+	isNext := slices.Equal(r.NextVoters, voters) && r.NextWeights.Equal(weights)
+	if r.LastServed == nil || isLast || isNext {
+		return false
+	}
+	r.NextVoters, r.NextWeights = voters, weights
+	return true
+}
+
+// ForgetLeaders drops the reports of leaders. Those from before this server's leader began show no rival.
+func (t *Tracker) ForgetLeaders() {
+	for r := range t.remotes {
+		if r.report.leads() {
+			r.Forget()
+		}
+	}
+}
+
 // Serves records the voters of this server's serving leader. If they have changed, the caller must
 // keep them on disk.
 func (t *Tracker) Serves(voters []int64, weights quorum.Weighting) (changed bool) {
-	changed = !slices.Equal(t.record.LastServed, voters) || !t.record.LastWeights.Equal(weights)
+	changed = !slices.Equal(t.record.LastServed, voters) || !t.record.LastWeights.Equal(weights) || t.record.NextVoters != nil
 	t.record = Record{LastServed: voters, LastWeights: weights}
 	return changed
 }
@@ -149,7 +194,11 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 	v.lastWeights = t.record.LastWeights
 	v.wasBehind = t.record.BehindAt != 0 && int64(t.record.BehindAt) == own.Zxid
 	for r := range t.remotes {
-		if now < r.until {
+		switch {
+		case now >= r.until:
+		case r.report.Apart:
+			v.apart = append(v.apart, r.report)
+		default:
 			v.reports = append(v.reports, r.report)
 		}
 	}
@@ -159,7 +208,7 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 	newest := own // a server with newer data may know of a later membership
 	for _, r := range v.reports {
 		position, known := r.position()
-		if !known {
+		if !known || r.Status == nil {
 			continue
 		}
 		served, weights := r.Status.LastServed, r.Status.LastWeights
@@ -175,6 +224,9 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 			newest = position
 		}
 	}
+	if newest == own {
+		v.nextVoters, v.nextWeights = t.record.NextVoters, t.record.NextWeights
+	}
 	return v
 }
 
@@ -183,7 +235,7 @@ func (t *Tracker) View(now time.Duration, list *quorum.Config, own quorum.Positi
 // a new ensemble while the old voters restart.
 func (t *Tracker) silentWithData() (reports []Report) {
 	for r := range t.remotes {
-		if r.report.hasData() {
+		if r.report.Status != nil && r.report.hasData() {
 			report := r.report
 			report.Vote = proto.Notification{State: proto.Looking}
 			reports = append(reports, report)

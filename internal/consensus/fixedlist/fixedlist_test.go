@@ -61,6 +61,7 @@ func with(r Report, change func(*Report)) Report {
 func TestLookingServer(t *testing.T) {
 	apache := func(r *Report) { r.Status = nil }
 	waits := func(r *Report) { r.Status.Waits = true }
+	continues := func(r *Report) { r.Continues = true }
 	for _, c := range []struct {
 		name             string
 		list, lastServed ids
@@ -75,17 +76,22 @@ func TestLookingServer(t *testing.T) {
 		{name: "a new server", list: five, reports: []Report{leads(1, three, 1, 2)}, follows: 1, objection: "server 1 leads"},
 		{name: "the leader has fallen silent", list: five, lastServed: three, reports: []Report{leads(1, three, 1, 2)}, now: 3 * time.Second},
 		{name: "the list lacks the leader", list: three, lastServed: five, reports: []Report{leads(5, five, 5, 4, 1)}, objection: "server 5 leads"},
-		{name: "the others have grown meanwhile", list: three, lastServed: three, reports: []Report{leads(5, ids{1, 2, 3, 4, 5, 6, 7}, 4, 5, 6, 7)}, objection: "server 5 leads"},
+		{name: "the others have grown meanwhile", list: three, lastServed: three,
+			reports: []Report{with(leads(5, ids{1, 2, 3, 4, 5, 6, 7}, 4, 5, 6, 7), continues)}, objection: "server 5 leads"},
 		{name: "a mistyped list has served alone", list: three, lastServed: three, reports: []Report{leads(1, ids{1}, 1)}},
 		{name: "the same, beside Apache's data", list: three, reports: []Report{leads(1, ids{1}, 1)}},
 		{name: "the same, under Apache's leader", list: three, reports: []Report{with(leads(1, ids{1}), apache)}},
 		{name: "a seeded server without a record", list: five, reports: []Report{leads(1, ids{1, 2, 4}, 1, 2)}, follows: 1, objection: "server 1 leads"},
 		{name: "two mistyped lists of five", list: five, lastServed: five, reports: []Report{leads(1, three, 1, 2)}},
-		{name: "a minority has yielded", list: ids{2, 3}, lastServed: ids{2, 3},
-			reports: []Report{looks(2, ids{2, 3}, 0), leads(5, five, 5, 4, 1)}, objection: "server 5 leads"},
-		{name: "a side of equal size has yielded", list: ids{3, 4}, lastServed: ids{3, 4},
-			reports: []Report{looks(4, ids{3, 4}, 0), leads(1, three, 1, 2)}, objection: "server 1 leads"},
-		{name: "a side of equal size has stayed", list: three, lastServed: three, reports: []Report{looks(2, three, 0), leads(4, ids{4, 5}, 4, 5)}},
+		{name: "retired voters return", list: three, lastServed: three,
+			reports: []Report{with(leads(1, ids{1}, 1), continues), looks(2, three, 0)}, follows: 1, objection: "server 1 leads"},
+		{name: "the same, and their list has a leader", list: three, lastServed: three,
+			reports: []Report{with(leads(1, ids{1}, 1), continues), leads(2, three, 2, 3)}, objection: "server 1 leads"},
+		{name: "a minority that has writes of its own", list: ids{2, 3}, lastServed: ids{2, 3},
+			reports: []Report{with(leads(5, five, 5, 4, 1), func(r *Report) { r.Apart = true })}},
+		{name: "the lost half has a proposal", list: ids{3, 4}, lastServed: ids{1, 2, 3, 4}, reports: []Report{looks(1, five[:4], 1), looks(4, five[:4], 0)}},
+		{name: "Apache's voter has the last write", list: three, lastServed: five, objection: "[1] have newer data",
+			reports: []Report{{Sid: 1, Voters: three, Vote: proto.Notification{Leader: 1, PeerEpoch: 4, Zxid: proto.Zxid(own.Zxid + 1)}}}},
 		{name: "a list of one on Apache's data", list: ids{3},
 			reports: []Report{with(looks(1, three, 1), func(r *Report) { r.Status.LastServed = nil })}, objection: "[1] have newer data"},
 		{name: "a deposed leader", list: five, lastServed: three, reports: []Report{leads(1, three, 1), looks(2, three, 0)}},
@@ -128,14 +134,20 @@ func TestElectedLeader(t *testing.T) {
 		{name: "a list of one on Apache's data", list: ids{3}, joined: ids{3}, delay: "get up to 3s"},
 		{name: "nobody has called that server", list: ids{3}, joined: ids{3}, waited: 3 * time.Second},
 		{name: "most of the last voters have joined", list: five, lastServed: three, joined: ids{3, 1, 4}},
-		{name: "they say nothing", list: five, lastServed: three, joined: ids{3, 4, 5}, delay: "get up to 10s"},
-		{name: "they stay silent", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience},
-		{name: "a minority stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience, reports: []Report{looks(1, three, 0)}},
+		{name: "they say nothing", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: time.Hour, delay: "the servers [1 2] may have writes"},
+		{name: "the removed voters say nothing", list: ids{3, 4}, lastServed: five, joined: ids{3, 4}, delay: "get up to 10s"},
+		{name: "they stay silent", list: ids{3, 4}, lastServed: five, joined: ids{3, 4}, waited: patience},
+		{name: "a listed voter is late", list: three, lastServed: five, joined: ids{3, 1}, waited: time.Hour, delay: "the servers [2] may have writes"},
+		{name: "one half has joined", list: ids{3, 4}, lastServed: ids{1, 2, 3, 4}, joined: ids{3, 4}, reports: []Report{looks(4, five[:4], 0)}},
+		{name: "a voter is about to join", list: five, lastServed: three, joined: ids{3, 4, 5}, reports: []Report{looks(1, three, 0)}, delay: "about to join"},
+		{name: "it stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: 3 * time.Second, reports: []Report{looks(1, three, 0)}},
+		{name: "a voter that cannot join has no more", list: ids{1, 2, 3}, lastServed: ids{1, 2, 4}, joined: ids{3, 1},
+			reports: []Report{looks(2, ids{1, 2, 4}, 0)}},
 		{name: "a majority stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience,
 			reports: []Report{looks(1, three, 0), looks(2, three, 0)}, delay: "a leader of their own"},
 		{name: "a follower knows of a later membership", list: three, lastServed: three, joined: ids{3, 1}, reports: []Report{looks(2, five, 1)}, delay: "get up to 10s"},
 	} {
-		delay := viewAt(0, c.list, c.lastServed, c.reports...).Delay(c.waited, func(id int64) bool { return slices.Contains(c.joined, id) })
+		delay := viewAt(0, c.list, c.lastServed, c.reports...).Delay(Waited{c.waited, c.waited}, func(id int64) bool { return slices.Contains(c.joined, id) })
 		if (delay == "") != (c.delay == "") || !strings.Contains(delay, c.delay) {
 			t.Errorf("%s: %q, want %q", c.name, delay, c.delay)
 		}
@@ -162,6 +174,8 @@ func TestBehind(t *testing.T) {
 		{"the same, on Apache's data", one, Record{BehindAt: behind.BehindAt}, nil, true},
 		{"a majority has nothing newer", one, behind, []Report{looks(1, three, 0), looks(2, three, 1)}, false},
 		{"a follower may have logged more since", one, behind, []Report{with(looks(1, three, 0), follows)}, true},
+		{"a later epoch has begun without that transaction", one, Record{LastServed: three},
+			[]Report{with(looks(1, three, 1), func(r *Report) { r.Status.Epoch-- })}, false},
 		{"the old list is back", three, behind, nil, false},
 		{"the server has other data now", one, Record{LastServed: three, BehindAt: behind.BehindAt - 1}, nil, false},
 	} {
@@ -230,38 +244,96 @@ func TestEditedWeights(t *testing.T) {
 		v.opt.Patience = patience
 		got, want := v.Objection(own), c.objection
 		if got == "" && want == "" {
-			got, want = v.Delay(0, func(id int64) bool { return id == 3 }), c.delay
+			got, want = v.Delay(Waited{}, func(id int64) bool { return id == 3 }), c.delay
 		}
 		if (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", c.name, got, want)
 		}
 	}
+}
 
-	yields := func(list, rivals quorum.Weighting) bool {
-		_, ok := ViewOf(3, Record{}, list.Membership(three), own, []Report{servedWith(rivals, leads(1, three, 1))}).Rival(ids{3})
-		return ok
-	}
-	if yields(heavy(3), heavy(1)) == yields(heavy(1), heavy(3)) {
-		t.Error("of two heavy leaders, both or neither would step down")
+func TestSupport(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		record    Record
+		hasOracle bool
+		present   ids
+		want      Support
+	}{
+		{"the list is unchanged", Record{LastServed: three}, false, ids{3}, Majority},
+		{"three of five", Record{LastServed: five}, false, three, Majority},
+		{"two of five", Record{LastServed: five}, false, ids{2, 3}, Forced},
+		{"two of four", Record{LastServed: five[:4]}, false, ids{2, 3}, Overlap},
+		{"two of four, of which one was emptied", Record{LastServed: five[:4]}, false, ids{1, 3}, Forced},
+		{"one of two", Record{LastServed: ids{2, 3}}, false, ids{3}, Overlap},
+		{"one of two with an oracle", Record{LastServed: ids{2, 3}}, true, ids{3}, Forced},
+		{"other voters may have served", Record{LastServed: three, NextVoters: ids{1, 4, 5}}, false, three, Forced},
+	} {
+		emptied := Report{Sid: 1, Voters: three, Status: &Status{}}
+		v := ViewOf(3, c.record, listOf(three), own, []Report{emptied, looks(2, c.record.LastServed, 0)})
+		v.opt.HasOracle = c.hasOracle
+		if got := v.Former().Support(func(id int64) bool { return slices.Contains(c.present, id) }); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
 	}
 }
 
-func TestWhichOfTwoLeadersStays(t *testing.T) {
+// Server 3 takes the place of server 4.
+func TestYields(t *testing.T) {
+	old := ids{1, 2, 4}
+	edited := func(r *Report) { r.Voters = three }
 	for _, c := range []struct {
-		name   string
-		other  Report
-		yields bool
+		name    string
+		reports []Report
+		want    bool
 	}{
-		{"more voters", leads(5, five, 5, 4, 1), true},
-		{"fewer voters", leads(4, ids{4}, 4), false},
-		{"followers without a vote", leads(4, ids{4}, 4, 5, 6), false},
-		{"as many, and a shorter list", leads(5, ids{4, 5}, 5, 4), false},
-		{"as many, and a list with higher sids", leads(4, ids{1, 2, 4}, 4, 1), false},
-		{"as many, and a list with lower sids", leads(1, ids{0, 1, 2}, 1, 0), true},
-		{"the same list", leads(1, three, 1, 2, 3), false},
+		{"a voter with the old list has as much", []Report{looks(1, old, 0)}, true},
+		{"it has less", []Report{looks(1, old, -1)}, false},
+		{"it can follow another that has as much", []Report{looks(1, old, -1), with(looks(2, old, 0), edited)}, true},
+		{"all lists are edited", []Report{with(looks(1, old, 0), edited)}, false},
+		{"only the removed voter has as much", []Report{looks(4, old, 0)}, false},
 	} {
-		if _, yields := viewAt(0, three, three, c.other).Rival(ids{3, 2}); yields != c.yields {
-			t.Errorf("%s: it yields: %v", c.name, yields)
+		if got := viewAt(0, three, old, c.reports...).Yields(); got != c.want {
+			t.Errorf("%s: %v", c.name, got)
+		}
+	}
+}
+
+func TestHeirs(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		reports []Report
+		want    ids
+	}{
+		{"the edited list has the leader", []Report{looks(1, three, 0)}, nil},
+		{"it has lost the leader", []Report{looks(1, ids{1, 2, 4}, 0)}, ids{1, 2, 4}},
+		{"two lists differ", []Report{looks(1, ids{1, 2, 4}, 0), looks(5, ids{3, 4, 5}, 0)}, ids{4}},
+		{"a stranger's list", []Report{looks(9, ids{1, 2, 9}, 0)}, nil},
+	} {
+		if got := viewAt(0, five, five, c.reports...).Heirs(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+	if got := viewAt(0, ids{1, 2}, ids{1, 2}, looks(1, ids{1, 2}, 0)).Heirs(); got != nil {
+		t.Errorf("an observer has the heirs %v", got)
+	}
+}
+
+// Server 2 leads the voters 1 to 3.
+func TestRival(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		other Report
+		want  bool
+	}{
+		{"a list of one", leads(4, ids{4}, 4), true},
+		{"a longer list", leads(5, five, 5, 4, 1), true},
+		{"a leader that has lost its quorum", leads(5, five, 5, 4), false},
+		{"a deposed leader of the same list", leads(1, three, 1, 3), false},
+		{"the own leader", leads(2, five, 2, 3, 4), false},
+	} {
+		if _, got := viewAt(0, three, three, c.other).Rival(2, Record{LastServed: three}); got != c.want {
+			t.Errorf("%s: %v", c.name, got)
 		}
 	}
 }

@@ -21,12 +21,37 @@ type View struct {
 	own         quorum.Position
 	lastServed  []int64          // as far as this server and the reports know; nil if none does
 	lastWeights quorum.Weighting // of those voters
-	reports     []Report         // those that still count
-	wasBehind   bool             // Behind was true at an earlier moment, and this server has logged nothing since
+	nextVoters  []int64          // see Record
+	nextWeights quorum.Weighting
+	reports     []Report // those that still count
+	apart       []Report // likewise: see Report.Apart
+	wasBehind   bool     // Behind was true at an earlier moment, and this server has logged nothing since
 }
 
-// edited reports whether this server's list has other quorums than the last served membership.
-func (v View) edited() bool { return v.lastServed != nil && !v.lists(v.lastServed, v.lastWeights) }
+// edited reports whether this server's list has other quorums than a membership that may have served last.
+func (v View) edited() bool {
+	return v.nextVoters != nil || (v.lastServed != nil && !v.lists(v.lastServed, v.lastWeights))
+}
+
+// Former returns the memberships that may have served last, if this server's list is edited.
+func (v View) Former() Former {
+	if !v.edited() {
+		return Former{}
+	}
+	f := Former{memberships: []*quorum.Config{v.lastWeights.Membership(v.lastServed)}, hasOracle: v.opt.HasOracle}
+	if v.opt.Was == nil && v.own.Epoch > 0 {
+		f.intact = append(f.intact, v.opt.Self)
+	}
+	for _, r := range v.reports {
+		if r.Status != nil && r.Status.Was == nil && r.Status.Epoch > 0 && slices.Equal(r.Status.LastServed, v.lastServed) {
+			f.intact = append(f.intact, r.Sid)
+		}
+	}
+	if v.nextVoters != nil {
+		f.memberships = append(f.memberships, v.nextWeights.Membership(v.nextVoters))
+	}
+	return f
+}
 
 // lists reports whether this server's list has just these voters and weights. Other weights can make
 // a quorum of the same voters that overlaps no old one.
@@ -71,8 +96,13 @@ func (v View) isMajority(in func(sid int64) bool) bool {
 	return v.lastWeights.Membership(v.lastServed).Quorum(in)
 }
 
+// all returns the reports of both sides of a split.
+func (v View) all() []Report { return slices.Concat(v.reports, v.apart) }
+
+func isFrom(sid int64) func(Report) bool { return func(r Report) bool { return r.Sid == sid } }
+
 func (v View) reportOf(sid int64) (Report, bool) {
-	i := slices.IndexFunc(v.reports, func(r Report) bool { return r.Sid == sid })
+	i := slices.IndexFunc(v.reports, isFrom(sid))
 	if i < 0 {
 		return Report{}, false
 	}
@@ -87,9 +117,10 @@ func (v View) counts(r Report) bool {
 	if r.Status != nil && len(r.Status.Followers) == 0 {
 		return false // the leader does not serve yet
 	}
-	if v.outnumbers(r) {
+	if r.Continues && r.leadsQuorum() {
 		return true
 	}
+	// The data shows nothing, as beside Apache's server. Then one mistyped list must not stop a majority.
 	if v.lastServed == nil {
 		return v.mayHaveServed(r.Voters)
 	}
@@ -98,42 +129,6 @@ func (v View) counts(r Report) bool {
 		return len(r.Voters) >= len(v.lastServed)
 	}
 	return v.isMajority(func(id int64) bool { return slices.Contains(r.Status.Followers, id) })
-}
-
-// outnumbers reports whether a serving leader outranks the leader that this server's list
-// would have. That leader would yield to its Rival and be elected again, without end. Each such round
-// raises the minority's epoch, so its data would win when the lists are equal again.
-func (v View) outnumbers(leader Report) bool {
-	if leader.Status == nil {
-		return false
-	}
-	sameList := []int64{v.opt.Self}
-	for _, r := range v.reports {
-		if !v.hasOtherList(r) {
-			sameList = append(sameList, r.Sid)
-		}
-	}
-	ownSide := countCommon(sameList, v.voters)
-	if !v.list.Quorum(func(id int64) bool { return slices.Contains(sameList, id) }) {
-		ownSide = max(ownSide, len(v.voters)/2+1)
-	}
-	return v.outranks(leader, ownSide)
-}
-
-// outranks reports whether a serving leader with another list stays beside a leader of this server's list
-// that has ownSide voters behind it. The lists break a tie, because a side that has yielded could elect
-// a server with another sid. The longer list wins, since a mistyped list usually lacks lines.
-func (v View) outranks(leader Report, ownSide int) bool {
-	otherSide := countCommon(leader.Status.Followers, leader.Voters)
-	switch {
-	case otherSide != ownSide:
-		return otherSide > ownSide
-	case len(leader.Voters) != len(v.voters):
-		return len(leader.Voters) > len(v.voters)
-	case !slices.Equal(leader.Voters, v.voters):
-		return slices.Compare(leader.Voters, v.voters) < 0
-	}
-	return describe(leader.Voters, leader.Weights) < v.ownText() // any order will do that both sides share
 }
 
 // mayFollow reports whether this server can dial a leader, and has no transaction of a later epoch.
@@ -148,6 +143,9 @@ func (v View) mayFollow(leader Report) bool {
 // A server whose own election is stuck also joins an elected leader that waits for it. If that leader
 // began without it, the servers that are left over could later form a second quorum.
 func (v View) Leader(stuck bool) (Report, bool) {
+	if slices.ContainsFunc(v.reports, func(r Report) bool { return !v.hasOtherList(r) && r.leadsQuorum() }) {
+		return Report{}, false // the election finds that one
+	}
 	for _, r := range v.reports {
 		if v.counts(r) {
 			return r, v.mayFollow(r)
@@ -188,26 +186,52 @@ func (v View) Objection(candidate quorum.Position) string {
 	return ""
 }
 
-// ahead returns the last served voters that have newer data than a candidate, if that data may be committed.
-// Each committed write is on a majority of those voters. A quorum of the edited list may lack such a
-// write, and its leader would then truncate it on the others.
+// ahead returns the last served and the listed voters that have newer data than a candidate, if that data may be
+// committed. A quorum of the edited list may lack such a write, and its leader would then truncate it on the others.
 func (v View) ahead(candidate quorum.Position) (ahead []int64) {
-	if !v.edited() {
-		return nil
-	}
-	covered := v.isMajority(func(id int64) bool {
+	hasNoMore := func(id int64) bool {
 		position, known := v.positionOf(id)
-		if known && position.After(candidate) {
-			ahead = append(ahead, id)
-			return false
-		}
-		return known
-	})
-	if covered || len(ahead) == 0 {
+		return known && !position.After(candidate)
+	}
+	if v.Former().Support(hasNoMore) != Forced {
 		return nil
 	}
-	slices.Sort(ahead)
+	for _, r := range v.reports {
+		isVoter := slices.Contains(v.lastServed, r.Sid) || v.list.IsVoter(r.Sid)
+		if isVoter && r.hasData() && !hasNoMore(r.Sid) {
+			ahead = append(ahead, r.Sid)
+		}
+	}
 	return ahead
+}
+
+// Heirs returns the voters that every voter's list names, or nil if this server is among them. A voter whose list
+// lacks this server could not follow it. So this server should leave the lead to one of the heirs.
+func (v View) Heirs() []int64 {
+	heirs := slices.Clone(v.voters)
+	for _, r := range v.reports {
+		if v.list.IsVoter(r.Sid) || slices.Contains(v.lastServed, r.Sid) {
+			heirs = slices.DeleteFunc(heirs, func(id int64) bool { return !slices.Contains(r.Voters, id) })
+		}
+	}
+	if slices.Contains(heirs, v.opt.Self) || !v.list.IsVoter(v.opt.Self) {
+		return nil
+	}
+	return heirs
+}
+
+// Yields reports whether this server should stand back in the election, since one of the Heirs has as much data.
+// Only a new voter yields to another list than its own. Otherwise one mistyped list would win the ensemble.
+func (v View) Yields() bool {
+	heirs := v.Heirs()
+	isNew := v.edited() && !slices.Contains(v.lastServed, v.opt.Self)
+	mayLead := func(r Report) bool {
+		position, known := r.position()
+		isOwnData := r.Status != nil || !slices.Contains(r.Voters, v.opt.Self) // or it may be a vote for this server
+		isHeir := slices.Contains(heirs, r.Sid) && v.list.Weight(r.Sid) > 0 && (isNew || !v.hasOtherList(r))
+		return isHeir && known && isOwnData && !v.own.After(position)
+	}
+	return v.hasData() && slices.ContainsFunc(v.reports, mayLead)
 }
 
 // Behind reports whether this server has an edited list, and may lack writes that the last served voters
@@ -220,27 +244,32 @@ func (v View) Behind() bool {
 	if slices.ContainsFunc(v.reports, v.counts) {
 		return true // that leader may commit a write at any moment after its last report
 	}
-	if v.lastServed != nil && !v.isMajority(v.mayHaveMore) {
+	if v.edited() && v.Former().Support(v.hasNoMore) != Forced {
 		return false
 	}
 	return v.wasBehind || slices.ContainsFunc(v.lastServed, v.hasMore)
 }
 
-// hasMore reports whether a server has said that it has logged a later transaction than this server.
+// hasMore reports whether a server has said that it has logged a later transaction than this server, which may be
+// committed. It is not if a later epoch has begun without it.
 func (v View) hasMore(sid int64) bool {
 	position, known := v.positionOf(sid)
-	return known && position.Zxid > v.own.Zxid
+	passesOver := func(p quorum.Position) bool { return p.Epoch > position.Epoch && p.Zxid < position.Zxid }
+	isPassedOver := passesOver(v.own) || slices.ContainsFunc(v.reports, func(r Report) bool {
+		other, _ := r.position()
+		return passesOver(other)
+	})
+	return known && position.Zxid > v.own.Zxid && !isPassedOver
 }
 
-// mayHaveMore is like hasMore, and is also true of a server that is silent or may still be logging.
-func (v View) mayHaveMore(sid int64) bool {
+// hasNoMore reports whether a server is known to have no later transaction than this one, and not to be logging.
+func (v View) hasNoMore(sid int64) bool {
 	if sid == v.opt.Self {
-		return false
+		return true
 	}
 	r, _ := v.reportOf(sid)
-	_, known := r.position()
 	hasOtherLeader := r.Vote.State != proto.Looking && r.Vote.Leader != v.opt.Self
-	return !known || hasOtherLeader || v.hasMore(sid)
+	return r.hasData() && !hasOtherLeader && !v.hasMore(sid)
 }
 
 func (v View) positionOf(sid int64) (p quorum.Position, known bool) {
@@ -251,28 +280,46 @@ func (v View) positionOf(sid int64) (p quorum.Position, known bool) {
 	return r.position()
 }
 
-// Minority reports whether an elected leader has an edited list, and lacks a majority of the last served voters.
-// joined is as for Delay.
-func (v View) Minority(joined func(sid int64) bool) bool { return v.edited() && !v.isMajority(joined) }
+// Waited is how long an elected leader has waited.
+type Waited struct {
+	Listened time.Duration // since it started, or left its last role
+	Elected  time.Duration
+}
 
 // Delay returns why this elected leader must not begin its epoch yet, or "". joined says which servers
 // have come to follow it, and includes the leader.
-func (v View) Delay(waited time.Duration, joined func(sid int64) bool) string {
-	if v.aloneWithoutRecord() && waited < v.opt.ReportLife() {
+func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
+	if v.aloneWithoutRecord() && waited.Listened < v.opt.ReportLife() {
 		return fmt.Sprintf("the list here has only this server, so the other voters of its data, if there are any, get up to %v to call", v.opt.ReportLife())
 	}
-	if !v.Minority(joined) {
-		return ""
-	}
-	staysAway := func(id int64) bool {
-		_, answers := v.reportOf(id)
-		return answers && !joined(id)
-	}
+	var (
+		former    = v.Former()
+		answers   = func(id int64) bool { return slices.ContainsFunc(v.all(), isFrom(id)) }
+		staysAway = func(id int64) bool { return !joined(id) && slices.ContainsFunc(v.reports, isFrom(id)) }
+		isLevel   = func(id int64) bool { return joined(id) || v.hasNoMore(id) || v.isRenumbered(id) }
+		mayJoin   = func(id int64) bool { return joined(id) || (v.hasNoMore(id) && v.isListedBy(id)) }
+	)
 	switch {
-	case v.isMajority(staysAway):
+	case former.Support(joined) == Majority:
+		return ""
+	case v.isMajority(staysAway) && !v.lists(v.lastServed, v.lastWeights):
 		return fmt.Sprintf("the list here has the voters %v, but most of the last ones, %v, run and may elect a leader of their own. "+
 			"Give all servers the same server lines", v.ownText(), v.lastText())
-	case waited < v.opt.Patience:
+	case former.Support(mayJoin) > former.Support(joined) && waited.Elected < v.opt.ReportLife():
+		return fmt.Sprintf("the list here has the voters %v, and those of the last ones, %v, that run are about to join", v.ownText(), v.lastText())
+	case former.Support(isLevel) != Forced:
+		return ""
+	}
+	// No timeout replaces an answer. A listed voter that came later would have to give up its writes, or stay out.
+	silent, _ := quorum.Canvass(v.opt.Self, v.voters, func(id int64) (quorum.Position, bool) {
+		return quorum.Position{}, joined(id) || answers(id)
+	})
+	isListOfOne := v.list.Quorum(func(id int64) bool { return id == v.opt.Self }) // also by its weight
+	switch {
+	case len(silent) > 0 && !isListOfOne:
+		return fmt.Sprintf("the list here has the voters %v, and the servers %v may have writes that the last ones, %v, have committed. "+
+			"Start those servers. To go on without them and their writes, take them out of the server lines", v.ownText(), silent, v.lastText())
+	case waited.Listened < v.opt.Patience:
 		// A voter that is being restarted may have the only copy of a write, and a leader that this
 		// list leaves out needs time to call.
 		return fmt.Sprintf("the list here has the voters %v, so most of the last ones, %v, get up to %v to join", v.ownText(), v.lastText(), v.opt.Patience)
@@ -280,19 +327,29 @@ func (v View) Delay(waited time.Duration, joined func(sid int64) bool) string {
 	return ""
 }
 
-// Rival returns a serving leader with another list to which this serving leader must yield. Two such
-// leaders have begun while they could not reach each other.
-func (v View) Rival(followers []int64) (sid int64, ok bool) {
-	own := countCommon(followers, v.voters)
-	for _, r := range v.reports {
-		if !r.leads() || r.Status == nil || !v.hasOtherList(r) {
-			continue
-		}
-		if v.outranks(r, own) {
-			return r.Sid, true
+// isRenumbered reports whether a last served voter has a new id now, and no later transaction than this server.
+func (v View) isRenumbered(sid int64) bool {
+	has := func(now int64, was *int64) bool {
+		return was != nil && *was == sid && !slices.Contains(v.lastServed, now) && v.hasNoMore(now)
+	}
+	return has(v.opt.Self, v.opt.Was) || slices.ContainsFunc(v.reports, func(r Report) bool { return r.Status != nil && has(r.Sid, r.Status.Was) })
+}
+
+func (v View) isListedBy(sid int64) bool {
+	r, _ := v.reportOf(sid)
+	return slices.Contains(r.Voters, v.opt.Self)
+}
+
+// Rival returns a leader that serves other voters than this server's leader does. The two have begun while they
+// could not hear each other. No data tells which of them the operator means, so neither steps down.
+func (v View) Rival(leader int64, served Record) (Report, bool) {
+	for _, r := range v.all() {
+		hasSameVoters := slices.Equal(r.Voters, served.LastServed) && r.Weights.Equal(served.LastWeights)
+		if r.Sid != leader && !hasSameVoters && r.leadsQuorum() {
+			return r, true
 		}
 	}
-	return 0, false
+	return Report{}, false
 }
 
 func countCommon(a, b []int64) (count int) {
@@ -312,14 +369,15 @@ func (v View) Recipients(missing func(sid int64) bool) []int64 {
 		servedWithOthers := r.Status != nil && r.Status.LastServed != nil && !v.lists(r.Status.LastServed, r.Status.LastWeights)
 		return servedWithOthers || v.hasOtherList(r)
 	}
-	all := v.edited() || slices.ContainsFunc(v.reports, differs)
+	reports := v.all()
+	all := v.edited() || slices.ContainsFunc(reports, differs)
 	var out []int64
 	for _, id := range v.voters {
 		if all || missing(id) {
 			out = append(out, id)
 		}
 	}
-	for _, r := range v.reports {
+	for _, r := range reports {
 		if all && !slices.Contains(v.voters, r.Sid) {
 			out = append(out, r.Sid)
 		}

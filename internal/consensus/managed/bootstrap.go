@@ -24,33 +24,29 @@ type census struct {
 
 func (m *Members) census(committed *quorum.Config, voters []int64) census {
 	var c census
-	for _, id := range voters {
-		if id == m.self {
-			continue
-		}
+	c.silent, c.best = quorum.Canvass(m.self, voters, func(id int64) (data quorum.Position, heard bool) {
 		r := m.remote(id)
-		if !r.looks {
-			c.silent = append(c.silent, id)
-			continue
+		if r.status.Zxid > 0 {
+			data = r.status.position()
 		}
-		if r.status.Zxid <= 0 {
+		return data, r.looks
+	})
+	for _, id := range voters {
+		switch r := m.remote(id); {
+		case id == m.self || !r.looks:
+		case r.status.Zxid <= 0:
 			if r.voters != nil && !slices.Equal(r.voters, committed.Voters()) {
 				c.others = append(c.others, id)
 			}
 			if r.status.BesideFiles {
 				c.beside = append(c.beside, id)
 			}
-			continue
-		}
-		if r.status.position().After(c.best) {
-			c.best = r.status.position()
-		}
-		if r.status.Seed {
+		case r.status.Seed:
 			c.seeds = append(c.seeds, id)
-			continue
+		default:
+			c.served = append(c.served, id)
+			c.forced = c.forced || r.status.ForceNewEnsemble
 		}
-		c.served = append(c.served, id)
-		c.forced = c.forced || r.status.ForceNewEnsemble
 	}
 	if c.best.Zxid > 0 {
 		return c

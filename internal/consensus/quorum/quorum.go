@@ -7,7 +7,7 @@
 //	decide.go    which sets of members are a quorum (docs/protocol/membership.md#quorums)
 //	weighting.go the groups and weights, apart from the members
 //	compare.go   how the lists of two servers differ
-//	position.go  which of two servers has the newer data
+//	position.go  which servers have the newest data
 //	member.go    one server line (docs/protocol/membership.md#server-lines)
 //	reach.go     from where a member can be dialled
 //	text.go      the text of a whole membership (docs/protocol/membership.md#text-form)

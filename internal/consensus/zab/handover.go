@@ -22,9 +22,24 @@ func (l *leader) handOver(ev HandOver) {
 	l.tryLeave()
 }
 
+// handOverTo is like handOver, with only these voters as heirs. It reports whether one of them can lead.
+func (l *leader) handOverTo(heirs []int64) bool {
+	isHeir := func(f *learnerLink) bool { return l.mayLead(f) && slices.Contains(heirs, f.sid) }
+	if l.replacing() || !slices.ContainsFunc(l.learners, isHeir) {
+		return false
+	}
+	l.p.line(false, "a voter's list has lost this server, so another one is to lead", "heirs", heirs)
+	l.heirs = heirs
+	l.handOver(HandOver{})
+	return true
+}
+
 // mayLead reports whether a follower could be elected as things stand.
 func (l *leader) mayLead(f *learnerLink) bool {
 	c := l.p.committed
+	if l.heirs != nil && !slices.Contains(l.heirs, f.sid) {
+		return false
+	}
 	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && l.p.digest.mayInherit(f.sid)
 }
 

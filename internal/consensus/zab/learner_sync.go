@@ -250,6 +250,7 @@ func (f *learner) saveIfComplete() error {
 	if err := f.saveUnderLineage(); err != nil {
 		return err
 	}
+	p.list.proposes(f.membership, f.epoch)
 	p.current = f.epoch
 	p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, f.ackNewLeader)
 	return nil

@@ -81,6 +81,19 @@ func (d *descentCheck) rejectsForGood(sid int64) bool {
 // split reports whether another server's history and this one's were parted by an edited list.
 func (d *descentCheck) split(sid int64) bool { return d.check != nil && d.check.Split(sid) }
 
+// splitAt is descent.Check.SplitAt.
+func (d *descentCheck) splitAt(sid int64) proto.Zxid {
+	if d.check == nil {
+		return 0
+	}
+	return d.check.SplitAt(sid)
+}
+
+// isContinuedBy is descent.Check.IsContinuedBy.
+func (d *descentCheck) isContinuedBy(sid int64) bool {
+	return d.check != nil && d.check.IsContinuedBy(sid)
+}
+
 // isSeed reports whether this server has data that no ensemble has served.
 func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().Seed() }
 
@@ -90,7 +103,8 @@ func (d *descentCheck) wasServed() bool { return d.check == nil || d.check.Card(
 // save makes l this server's lineage in an epoch. then runs when it is durable, unless the role ends.
 func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
 	p := d.p
-	begins := l.Succession != nil && l.ID != d.check.Lineage().ID
+	d.leaveMinority(l, epoch)
+	begins := l.Origin.Kind == lineage.Recovered && l.ID != d.check.Lineage().ID
 	if begins {
 		p.list.Serves(p.committed.Voters(), p.committed.Weighting()) // after a crash, the voters of the history before would make these a minority
 	}
@@ -100,9 +114,23 @@ func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
 	record := p.list.recordToSave()
 	l.LastServed = record.LastServed
 	l.LastWeights = record.LastWeights
+	l.NextVoters = record.NextVoters
+	l.NextWeights = record.NextWeights
 	l.BehindAt = record.BehindAt
 	d.note = new(d.check.Take(l, epoch))
 	p.disk(DiskOp{Lineage: d.note}, 0, then)
+}
+
+// leaveMinority takes back the epoch of a minority in which this server has logged nothing, before the server saves
+// another lineage. After a crash it would otherwise win an election of that lineage, without the latest writes.
+func (d *descentCheck) leaveMinority(next lineage.Lineage, epoch int64) {
+	p, own := d.p, d.check.Lineage()
+	logged := int64(max(p.last, 0).Epoch())
+	if own.ID == next.ID || !own.Origin.IsBeforeSplit(p.last) || p.current >= epoch || p.current <= logged {
+		return
+	}
+	p.current = logged
+	p.disk(DiskOp{CurrentEpoch: &logged}, 0, nil)
 }
 
 // saveNote writes the note after the Check has changed it.
@@ -307,8 +335,8 @@ func (d *descentCheck) restrain(v vote) vote {
 	switch {
 	case r.Abstains:
 		v.zxid = untrusted
-	case r.Floor != descent.Rank{}:
-		v = vote{leader: noCandidate, zxid: r.Floor.Zxid, peerEpoch: r.Floor.Epoch}
+	case r.Floor != quorum.Position{}:
+		v = vote{leader: noCandidate, zxid: proto.Zxid(r.Floor.Zxid), peerEpoch: r.Floor.Epoch}
 	}
 	return v
 }

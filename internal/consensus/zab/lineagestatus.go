@@ -19,6 +19,7 @@ type LineageStatus struct {
 	Waits          string     // why it has no leader, if edited lists of members are the reason
 	MembersWait    string     // why it has no leader, if its managed members are the reason
 	RecoveryWaits  string     // why the recovery that it takes part in has not begun
+	Rival          string     // describes a second ensemble that serves the same history beside its own
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
 	Fixed            int64 // of a reconfig: a voter with a fixed list
@@ -27,6 +28,9 @@ type LineageStatus struct {
 	HasData          int64 // of a backup for this empty server: a voter with the ensemble's data
 	MayHaveData      int64 // likewise: a voter that has not said what it has
 }
+
+// RivalRemedy says how to end a LineageStatus.Rival.
+const RivalRemedy = "Stop one side, save its data with paddock backup, and empty it."
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be
 // another history than theirs. A single server's data has been served, and is not ahead of them.
@@ -42,7 +46,7 @@ func (p *Peer) reportLineageStatus() {
 	if p.descent.check == nil {
 		return
 	}
-	s := LineageStatus{Lineage: p.descent.note, Waits: p.list.waits, RecoveryWaits: p.succession.waits}
+	s := LineageStatus{Lineage: p.descent.note, Waits: p.list.waits, RecoveryWaits: p.succession.waits, Rival: p.list.rival}
 	p.managed.describe(&s)
 	if p.role == proto.Looking {
 		s.Last = p.last

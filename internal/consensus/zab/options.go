@@ -43,6 +43,7 @@ type Options struct {
 
 	Guard bool // a tree that differs from the leader's has consequences: see DigestStatus
 
+	HasOracle  bool   // Oracle events come
 	Reconfig   bool   // the membership may change
 	CounterMax uint32 // the last counter of an epoch; 0 is 0xfffffffe
 

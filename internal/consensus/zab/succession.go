@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/consensus/fixedlist"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
 	"paddock/proto"
@@ -64,7 +65,11 @@ func (s *succession) heard(ev Notified) {
 	if check == nil || ev.From == p.sid {
 		return
 	}
-	if check.HeardSuccessor(ev.From) {
+	var voters []int64
+	if ev.Config != nil {
+		voters = ev.Config.Voters()
+	}
+	if check.HeardSuccessor(ev.From, voters) {
 		p.descent.saveNote()
 		s.electAgain("a recovery has replaced this server's ensemble")
 	}
@@ -260,12 +265,25 @@ func (l *leader) beginHistory() {
 	case own.Recovering():
 		p.line(true, "a recovery begins a new history with the newest data of the survivors", "zxid", p.last)
 		l.naming.Begin(own.Successor(lineage.Recovered, own.Recovery(), l.newEpoch))
-	case own.Settled && p.list.leadsMinority():
-		p.line(true, "these voters go on without a majority of the last ones, and begin a history of their own. The others may return as a "+
-			"second ensemble. If they are lost, stop these servers and run \"paddock server recover\"", "voters", p.committed.Voters())
-		s := &lineage.Succession{Members: p.committed.Voters(), Replaces: own.Replaced()}
-		l.naming.Begin(own.Successor(lineage.Minority, s, l.newEpoch))
+	case (own.Settled || own.Origin.Unserved) && l.edit.support != fixedlist.Majority:
+		l.naming.Begin(l.minority(own))
 	}
+}
+
+// minority returns the lineage of voters that go on without a majority of the last ones. Even if they have all that was
+// committed, the other half may edit its lists too. Under one id, one half would later truncate the other's writes.
+func (l *leader) minority(own lineage.Card) lineage.Lineage {
+	p := l.p
+	voters := p.committed.Voters()
+	next := own.Successor(lineage.Minority, &lineage.Succession{Members: voters, Replaces: own.Replaced()}, l.newEpoch)
+	if l.edit.support == fixedlist.Overlap {
+		next.Origin.Covers = p.current
+		p.line(false, "these voters are no majority of the last ones, but have all that those have committed. They go on under a new lineage", "voters", voters)
+		return next
+	}
+	p.line(true, "these voters go on without a majority of the last ones, and begin a history of their own. The others may return as a "+
+		"second ensemble. If they are lost, stop these servers and run \"paddock server recover\"", "voters", voters)
+	return next
 }
 
 // endsSessions reports whether all sessions in this server's tree are from before a recovery. Their clients

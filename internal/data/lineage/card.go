@@ -45,6 +45,8 @@ func (l Lineage) Card(last proto.Zxid, current int64) Card {
 	l.Server = nil
 	l.LastServed = nil
 	l.LastWeights = nil
+	l.NextVoters = nil
+	l.NextWeights = nil
 	l.BehindAt = 0
 	l.Members = nil
 	l.Unanswered = nil
@@ -95,7 +97,7 @@ func (c Card) Accepts(sid int64, leader Card, content Relation) bool {
 		return c.sameID(leader)
 	case content == Prefix:
 		return true
-	case c.ContinuedBy(leader) || c.missedSplit(sid, leader):
+	case c.ContinuedBy(leader) || leader.covers(c):
 		if leader.Origin.Doubted { // it may have begun with another ensemble's snapshot
 			return content == Related
 		}

@@ -55,8 +55,9 @@ func Exact(kind Kind, z proto.Zxid, digest uint64) Origin {
 func (d Dir) Lineage() Lineage {
 	note := d.note()
 	l := d.judge(note)
-	if d.Last > 0 {
-		l.SoleEpoch = note.SoleEpoch // also without the epoch files, these writes were acknowledged
+	l.SoleEpoch = note.SoleEpoch                       // also without the epoch files, these writes were acknowledged
+	if d.Last <= 0 || l.Origin.IsBeforeSplit(d.Last) { // the note is saved before the first of those writes
+		l.SoleEpoch = 0
 	}
 	l.SnapshotEnd = d.snapshotEnd(note)
 	l.CopyOf = ""

@@ -42,6 +42,10 @@ type Lineage struct {
 	LastServed []int64 `json:"last_served,omitempty"` // the voters of its last serving leader, if its list is fixed
 	// LastWeights has, by group, the weights of those voters. It is nil if they had no groups.
 	LastWeights map[int64]map[int64]int64 `json:"last_weights,omitempty"`
+	// NextVoters and NextWeights are those of a leader with other voters, from before this server has saved that
+	// leader's epoch until it serves.
+	NextVoters  []int64                   `json:"next_voters,omitempty"`
+	NextWeights map[int64]map[int64]int64 `json:"next_weights,omitempty"`
 	// BehindAt is its last transaction when it had an edited list, and heard that those voters had gone on without it.
 	BehindAt proto.Zxid `json:"behind_at,omitempty"`
 
@@ -86,6 +90,10 @@ type Origin struct {
 	Continues string `json:"continues,omitempty"` // the settled id of the ensemble that such a member or successor has left
 	Unserved  bool   `json:"unserved,omitempty"`  // a leader has proposed this successor, which has not served yet
 	Doubted   bool   `json:"doubted,omitempty"`   // the successor's first leader had a note in doubt, so Continues may be wrong
+
+	// Covers is set for a minority that overlaps every quorum of the last voters. It has all that those have
+	// committed up to this epoch.
+	Covers int64 `json:"covers,omitempty"`
 }
 
 // copyOf reports whether the files are a copy of a restore. "cp version-2/*" leaves the restore's note behind.

@@ -96,6 +96,8 @@ func TestAcceptsByContent(t *testing.T) {
 		l.Succession = &Succession{Members: []int64{1, 2}}
 		return card(l, proto.NewZxid(4, 5))
 	}
+	half := minority(late - 1)
+	half.Origin.Covers = int64(late.Epoch())
 	soleMinority := minority(late)
 	soleMinority.Succession = &Succession{Members: []int64{2}}
 	soleMinority.SoleVoter = true
@@ -118,9 +120,14 @@ func TestAcceptsByContent(t *testing.T) {
 		{"a candidate whose note may be stale", x, staleNote, "prefix related"},
 		{"the same with a quorum", x, serving, "prefix related unproven"},
 		{"copied files, a minority that lacks their last write", copied(late), minority(late - 1), "prefix"},
-		{"such a minority, another lineage", unserved, y, "prefix"},
-		{"such a minority, its former ensemble", unserved, x, "prefix related unproven"},
 		{"a minority that began with a note in doubt", x, doubtedMinority, "prefix related"},
+		{"a proposal that the other half cannot have committed", x, half, "pending prefix related unproven"},
+		{"a later epoch of the other half", card(x.Lineage, proto.NewZxid(4, 1)), half, "prefix"},
+		{"a minority that has written nothing, its former ensemble", card(minority(late).Lineage, late), card(x.Lineage, late+9), "prefix related unproven"},
+		{"a minority that has written, its former ensemble", minority(late), card(x.Lineage, late+9), "prefix"},
+		{"a minority that lacks the last write", x, minority(late - 1), "prefix"},
+		{"a minority that has not served, another lineage", unserved, y, "prefix"},
+		{"the same, its former ensemble", unserved, x, "prefix related unproven"},
 		{"a minority that was stopped before it served, and lacks the last write", x, unserved, "prefix"},
 		{"data from Apache's server", apache, x, "prefix related diverged unproven"},
 		{"data from Apache's server, copied files", apache, copied(late + 1), "prefix"},

@@ -92,13 +92,17 @@ func (c Card) SplitFrom(other Card) bool {
 	return c.Origin.Kind == Minority && other.ID != "" && c.Origin.Continues == other.ID
 }
 
-// beforeSplit returns the card that a member had before a minority proposed its id, if that minority has not served.
-// Without a settled id the member would pass for one of Apache's, and give its writes up to any leader.
+// IsBeforeSplit reports whether the history is a minority's, and the transaction z is older than that minority.
+func (o Origin) IsBeforeSplit(z proto.Zxid) bool { return o.Kind == Minority && z < o.Zxid }
+
+// beforeSplit returns the card that a member had before it joined a minority, if it has no transaction of that minority.
+// Without a settled id it would pass for one of Apache's, and give its writes up to any leader. With the minority's
+// id it would stay out of its former ensemble, although it has written nothing.
 func (c Card) beforeSplit() Card {
-	if c.Origin.Kind == Minority && c.Origin.Unserved && c.Zxid < c.Origin.Zxid {
+	if c.Origin.IsBeforeSplit(c.Zxid) {
 		c.ID = c.Origin.Continues
 		c.Settled = true
-		c.Origin = Origin{}
+		c.Doubted = c.Doubted || c.Origin.Doubted
 	}
 	return c
 }
@@ -110,15 +114,10 @@ func (c Card) beganWithout(other Card) bool {
 	return c.Succession != nil && !c.sameID(other) && c.Origin.At < other.Zxid && other.Zxid < c.Origin.Zxid
 }
 
-// missedSplit reports whether server sid belongs to the edited list of a minority, and has seen no later epoch than
-// that minority. Such a server was only slow to restart, and may hold a proposal that had no quorum.
-func (c Card) missedSplit(sid int64, leader Card) bool {
-	at := leader.Origin.At
-	missed := c.Zxid.Epoch() <= at.Epoch()
-	if c.SoleVoter { // all its proposals had their quorum
-		missed = c.Zxid.Epoch() == at.Epoch() && c.Zxid <= at
-	}
-	return missed && leader.SplitFrom(c) && leader.Succession.HasMember(sid) && !leader.Doubted
+// covers reports whether c's history has left the other server's ensemble with all that can have been committed
+// there. What the other server has beyond that never had a quorum.
+func (c Card) covers(other Card) bool {
+	return c.SplitFrom(other) && int64(other.Zxid.Epoch()) <= c.Origin.Covers && !other.SoleVoter && !c.Doubted
 }
 
 // A Replacement is the successor that a server has heard of, and for which it stays out.

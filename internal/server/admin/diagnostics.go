@@ -11,6 +11,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/limit"
 	"paddock/internal/consensus/diag"
+	"paddock/internal/consensus/zab"
 	"paddock/internal/data/watch"
 	"paddock/internal/request/pipeline"
 )
@@ -21,6 +22,7 @@ func (a *Admin) diagnostics() answer {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
 		d.Outside, d.Remedy = h.LineageStatus.Outside, h.LineageStatus.Remedy
+		d.Rival = h.LineageStatus.Rival
 		d.RecoveryWaits = h.LineageStatus.RecoveryWaits
 		d.DigestStatus = h.DigestStatus
 		if h.Serving {
@@ -75,6 +77,9 @@ func (a *Admin) lineage() answer {
 	isSuccessor := len(predecessors) > 0 // the id of Apache's data is "", which the list does not show
 	text := fmt.Sprintf("Server: %d\nMode: %s\nLineage: %s\nPredecessors: %s\nStarted: %s\nSuccessor: %t\n",
 		h.Sid, a.mode(), id, strings.Join(predecessors, " "), a.Started(), isSuccessor)
+	if rival := h.LineageStatus.Rival; rival != "" {
+		text += "Second ensemble: " + rival + ". " + zab.RivalRemedy + "\n"
+	}
 	if url := a.adminURL.Load(); url != nil && a.local {
 		text += "Admin: " + *url + "\n"
 	}

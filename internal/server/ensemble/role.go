@@ -97,6 +97,9 @@ func (r *role) setLineageStatus(s *zab.LineageStatus) {
 	if s.Replaced() && !was.Replaced() { // an answer to a ping would tell a client that it still holds its locks
 		n.applier.then(0, func() { n.opt.Pipeline.Disconnect("a recovery has replaced this server's ensemble") })
 	}
+	if s.Rival != was.Rival && s.Rival != "" {
+		n.log.Error("a second ensemble serves beside this one: " + s.Rival + ". " + zab.RivalRemedy)
+	}
 	if s.Hides() == was.Hides() {
 		return
 	}

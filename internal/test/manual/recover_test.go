@@ -31,6 +31,7 @@ var disasters = map[string]func(d *drill, heading string){
 	"An empty replacement serves":      replaceEnsemble,
 	"A site is lost":                   func(d *drill, _ string) { loseSite(d) },
 	"The lost site returns":            bringSiteBack,
+	"Rehearse a recovery":              takeRehearsalBack,
 	"Most volumes are lost":            loseTwoVolumes,
 	"All volumes are lost":             loseAllVolumes,
 	"A new cluster from a backup":      loseInstallation,
@@ -229,6 +230,16 @@ func bringSiteBack(d *drill, heading string) {
 	// The first site must vote again.
 	d.do("zk1,zk2,zk3,zk4,zk5$ paddock status\n…  ready  …\n$ crash 4 5")
 	d.hosts = []int{1, 2, 3}
+}
+
+// takeRehearsalBack lets the voters hear the recovered standby.
+func takeRehearsalBack(d *drill, heading string) {
+	stranded := loseSite(d)
+	rehearsed := d.write()
+	d.do("zk1,zk2,zk3$ systemctl start paddock\nzk1,zk2,zk3$ paddock status\n… a recovery has replaced …\nzk3$ echo $?\n1")
+	d.follow(heading)
+	d.hosts = []int{1, 2, 3}
+	stranded.lost, rehearsed.lost = false, true
 }
 
 func loseTwoVolumes(d *drill, heading string) {

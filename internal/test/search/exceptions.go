@@ -34,7 +34,8 @@ var exceptions = []exception{
 	{"a voter with copied files waits for the silent voters", []string{waits}, outcome.hasSeededVoter},
 
 	// The command begins another history on purpose. The member may have writes that the operator still wants.
-	{"a member was left out of a restore or a recovery", []string{hasNoneLed, staysOut}, outcome.isPartedByCommand},
+	// If the former lists are put back, no file tells a rehearsal from a recovery, and the side with a quorum serves.
+	{"a member was left out of a restore or a recovery", []string{isHidden, hasNoneLed, staysOut}, outcome.isPartedByCommand},
 
 	// No file shows whether the proposal had a quorum, or whether the lone server has answered its client. So
 	// neither side gives its transactions up, and the side without a quorum stays out.
@@ -43,10 +44,13 @@ var exceptions = []exception{
 	// A seed must show that it has a member's last transaction. Otherwise old files could roll the ensemble back.
 	{"a purge has removed the proof of descent", []string{isHidden, hasNoneLed, staysOut}, outcome.lacksProof},
 
-	// The former voters may run, and have later writes.
-	{"an edited list listens for the former voters", []string{waits}, outcome.isEdited},
+	// The absent voters are a quorum. They may run, and have later writes.
+	{"an edited list listens for the former voters", []string{waits}, outcome.leavesQuorumOut},
 
-	// The server has heard them go on, so they may have committed more since.
+	// A silent voter may have the only copy of a write. The server names it, and says how to go on without it.
+	{"an edited list waits for a voter that it lists", []string{hasNoneLed}, outcome.lacksListedVoter},
+
+	// The server hears one of them with later data, or has heard them go on. So they may have committed more since.
 	{"an edited list lacks what the former voters have", []string{hasNoneLed}, outcome.isBehind},
 }
 
@@ -118,6 +122,9 @@ func (o outcome) isPartedByCommand() bool {
 }
 
 func (o outcome) isForkedByForce() bool {
+	if o.victim != nil && o.run.leaders()[0].tree.has(o.history(o.victim)) {
+		return false
+	}
 	return o.somePair(func(a, b *server) bool {
 		kind := a.began.Origin.Kind
 		isForced := kind == lineage.Minority || kind == lineage.Alone || a.began.SoleEpoch != 0
@@ -132,8 +139,27 @@ func (o outcome) lacksProof() bool {
 	})
 }
 
-func (o outcome) isEdited() bool { return o.before.done&ChangedList != 0 && !o.run.bound.Reconfig }
+// leavesQuorumOut reports whether a server has an edited list, and the servers that do not run with their own data are a
+// quorum of the voters that it may have served with.
+func (o outcome) leavesQuorumOut() bool {
+	isAbsent := func(id int64) bool { return o.run.server(id) == nil || o.before.disk(id).slipped }
+	return o.some(func(s *server, d *disk) bool {
+		leavesOut := func(voters []int64) bool {
+			return voters != nil && !slices.Equal(voters, d.list.Voters()) && o.run.listOf(voters).Quorum(isAbsent)
+		}
+		return leavesOut(s.began.LastServed) || leavesOut(s.began.NextVoters)
+	})
+}
+
+func (o outcome) lacksListedVoter() bool {
+	isDown := func(id int64) bool { return o.run.server(id) == nil }
+	return o.leavesQuorumOut() && o.some(func(_ *server, d *disk) bool { return slices.ContainsFunc(d.list.Voters(), isDown) })
+}
 
 func (o outcome) isBehind() bool {
-	return o.some(func(s *server, _ *disk) bool { return s.began.BehindAt != 0 })
+	hearsLaterData := func(a, b *server) bool {
+		isLeftOut := !a.disk.list.IsVoter(b.id) && slices.Contains(a.began.LastServed, b.id)
+		return isLeftOut && (b.store.dir(nil).Current > a.store.dir(nil).Current || !a.tree.has(b.tree))
+	}
+	return o.some(func(s *server, _ *disk) bool { return s.began.BehindAt != 0 }) || o.somePair(hearsLaterData)
 }

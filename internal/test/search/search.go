@@ -34,6 +34,7 @@ type Bound struct {
 	Cuts     int       // further runs that a power cut ends
 	Purges   int
 
+	OneStart  bool // it begins only where the quorum with the highest ids has the last write
 	SlowDisks bool // each run is repeated with each disk as the slow one
 	Quorums   bool // the judge also starts each smallest quorum alone
 }
@@ -135,7 +136,6 @@ func (x *search) begin() {
 		s.plays = healthy.plays + 1
 		x.add(s, nil, how)
 	}
-	first(healthy, "all have the same data")
 	later := x.repeat(healthy, plan{ids: all}, 1)
 	onlyOn := func(ids []int64) state {
 		s := later
@@ -147,10 +147,14 @@ func (x *search) begin() {
 		return s
 	}
 	size := len(all)/2 + 1
-	for _, ids := range [][]int64{all[:size], all[len(all)-size:]} {
-		first(onlyOn(ids), fmt.Sprintf("only %v have the last write", ids))
+	lowest, highest := all[:size], all[len(all)-size:]
+	first(onlyOn(highest), fmt.Sprintf("only %v have the last write", highest))
+	if x.bound.OneStart {
+		return
 	}
-	first(x.repeat(healthy, plan{ids: all[:size]}, 1), fmt.Sprintf("only %v have the last epoch", all[:size]))
+	first(healthy, "all have the same data")
+	first(onlyOn(lowest), fmt.Sprintf("only %v have the last write", lowest))
+	first(x.repeat(healthy, plan{ids: lowest}, 1), fmt.Sprintf("only %v have the last epoch", lowest))
 	proposed := onlyOn(all[len(all)-1:])
 	proposed.acknowledged = healthy.acknowledged
 	first(proposed, "only the leader has logged a proposal")

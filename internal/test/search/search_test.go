@@ -18,7 +18,7 @@ var smallBounds = []namedBound{
 	{"one slip", Bound{Voters: 3, Slips: FileSlips, Victims: ids{1}, MaxSlips: 1, Purges: 1, Quorums: true}},
 	{"inherited data", Bound{Voters: 3, Inherited: true, Slips: FileSlips, Victims: ids{3}, MaxSlips: 1}},
 	{"another program", Bound{Voters: 3, Slips: OtherProgram, Victims: ids{3}, MaxSlips: 1, Cuts: 1}},
-	{"three edited", Bound{Voters: 3, Slips: ChangedList, Lists: []ids{{1, 2, 4}}, MaxSlips: 1}},
+	{"three edited", Bound{Voters: 3, Slips: ChangedList, Lists: []ids{{1}, {1, 2, 4}}, MaxSlips: 1}},
 	{"four edited", Bound{Voters: 4, Slips: ChangedList, Lists: []ids{{1, 2}}, MaxSlips: 1}},
 	{"reconfig", Bound{Voters: 3, Reconfig: true, Slips: ChangedList, Lists: []ids{{1, 2}, {1, 2, 4}}, MaxSlips: 1}},
 	{"recover", Bound{Voters: 3, Slips: Recover, Lists: []ids{{1}}, MaxSlips: 1}},
@@ -27,8 +27,17 @@ var smallBounds = []namedBound{
 var largeBounds = []namedBound{
 	{"two slips", Bound{Voters: 3, Slips: FileSlips, Victims: ids{1, 3}, MaxSlips: 2}},
 	{"a slip and a cut", Bound{Voters: 3, Slips: FileSlips, Victims: ids{1}, MaxSlips: 1, Cuts: 1}},
+	{"a lone writer and a purge", Bound{Voters: 3, Slips: ListOfOne | SingleServer, Victims: ids{1}, MaxSlips: 1, Cuts: 1, Purges: 1, OneStart: true}},
 	{"two programs", Bound{Voters: 3, Slips: OtherProgram | ListOfOne | SingleServer, Victims: ids{3}, MaxSlips: 2, Purges: 1}},
 	{"five voters", Bound{Voters: 5, Slips: FileSlips, Victims: ids{1, 5}, MaxSlips: 1}},
+	{"five edited", Bound{Voters: 5, Slips: ChangedList, Lists: []ids{{1, 2, 3}, {4, 5}}, MaxSlips: 1, Quorums: true, OneStart: true}},
+	{"three grown", Bound{Voters: 3, Slips: ChangedList, Lists: []ids{{1, 2, 3, 4, 5}}, MaxSlips: 1, OneStart: true}},
+	{"two edits", Bound{Voters: 4, Slips: ChangedList, Lists: []ids{{1, 2}, {3, 4}}, MaxSlips: 2, OneStart: true}},
+	{"a slip and an edit", Bound{
+		Voters: 4, Slips: ChangedList | Emptied | CopiedDirectory, Lists: []ids{{1, 2}}, Victims: ids{2}, MaxSlips: 2, OneStart: true,
+	}},
+	{"a list of one returns", Bound{Voters: 3, Slips: ListOfOne, Victims: ids{1}, MaxSlips: 1, Cuts: 1, Quorums: true, OneStart: true}},
+	{"an edit and a cut", Bound{Voters: 3, Slips: ChangedList, Lists: []ids{{1, 2, 4}}, MaxSlips: 1, Cuts: 1, OneStart: true}},
 	{"reconfig", Bound{Voters: 3, Reconfig: true, Slips: ChangedList, Lists: []ids{{1, 2}, {1, 2, 4}, {1, 2, 3, 4, 5}}, MaxSlips: 1, SlowDisks: true}},
 	{"recover", Bound{Voters: 5, Slips: Recover, Lists: []ids{{1}, {4, 5}}, MaxSlips: 1, SlowDisks: true}},
 }

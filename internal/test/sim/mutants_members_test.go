@@ -52,16 +52,16 @@ var memberMutants = []mutant{
 	// Empty servers also remember a silent voter with data, which would hide the bug.
 	{"leader-of-another-list-ignored", "consensus/fixedlist", []string{
 		"if !r.leads() || !v.hasOtherList(r) {", "if BUG || !r.leads() || !v.hasOtherList(r) {",
-		"if r.report.hasData() {", "if !BUG && r.report.hasData() {",
+		"if r.report.Status != nil &&", "if !BUG && r.report.Status != nil &&",
 	}, aimAtEditedList("one-to-three", false), "both lead epoch"},
 
 	{"edited-list-lacks-writes", "consensus/fixedlist", []string{
-		"if covered || len(ahead) == 0 {", "if BUG || covered || len(ahead) == 0 {",
+		"if v.Former().Support(hasNoMore) != Forced {", "if BUG || v.Former().Support(hasNoMore) != Forced {",
 		"if !v.mayBeEdited() {", "if BUG || !v.mayBeEdited() {",
 	}, aimAtEditedList("five-to-three", true), "both lead epoch"},
 
 	{"edited-list-does-not-wait", "consensus/fixedlist", []string{
-		"case waited < v.opt.Patience:", "case !BUG && waited < v.opt.Patience:",
+		"case waited.Listened < v.opt.Patience:", "case !BUG && waited.Listened < v.opt.Patience:",
 	}, aimAtEditedList("mistyped", false), "two quorums"},
 
 	// A list of one also waits without a record, which would hide the bug.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/consensus/descent"
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/lineage"
 	"paddock/internal/test/consistency"
@@ -117,7 +117,7 @@ func (r *run) loseSite() {
 
 // giveUpLostWrites makes the judges go on from the newest data of the survivors.
 func (r *run) giveUpLostWrites() {
-	var newest descent.Rank
+	var newest quorum.Position
 	var kept *moment
 	for _, s := range r.survivors() {
 		r.site.lastEpoch = max(r.site.lastEpoch, s.disk.accepted)
@@ -127,8 +127,8 @@ func (r *run) giveUpLostWrites() {
 			return
 		}
 		s.disk.current = max(s.disk.current, int64(m.zxid.Epoch())) // as storage.Store.LoadEpochs does
-		if s.disk.current > newest.Epoch || (s.disk.current == newest.Epoch && m.zxid > newest.Zxid) {
-			newest, kept = descent.Rank{Epoch: s.disk.current, Zxid: m.zxid}, m
+		if at := (quorum.Position{Epoch: s.disk.current, Zxid: int64(m.zxid)}); at.After(newest) {
+			newest, kept = at, m
 		}
 	}
 	isCommitted := func(m *moment) bool { return m.depth < len(r.chain) && r.chain[m.depth] == m }
@@ -221,7 +221,7 @@ func (s *server) noteSuccessor(ev zab.Event) {
 }
 
 func isSuccessor(card *lineage.Card) bool {
-	return card != nil && card.Settled && card.Origin.Kind == lineage.Recovered
+	return card != nil && card.Settled && card.Serving && card.Origin.Kind == lineage.Recovered
 }
 
 // checkReplaced is called when a server has served frames.

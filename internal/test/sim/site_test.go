@@ -21,8 +21,8 @@ var siteMutants = []mutant{
 	}, aimAtLostSite, "after it has heard of its successor"},
 
 	{"replaced-server-forgets", "consensus/zab", []string{
-		"if check.HeardSuccessor(ev.From) {\n\t\tp.descent.saveNote()",
-		"if check.HeardSuccessor(ev.From) {\nif BUG { p.descent.note = new(check.Lineage()) } else { p.descent.saveNote() }",
+		"if check.HeardSuccessor(ev.From, voters) {\n\t\tp.descent.saveNote()",
+		"if check.HeardSuccessor(ev.From, voters) {\nif BUG { p.descent.note = new(check.Lineage()) } else { p.descent.saveNote() }",
 	}, aimAtLostSite, "after it has heard of its successor"},
 
 	{"replaced-server-keeps-its-clients", "request/pipeline", []string{

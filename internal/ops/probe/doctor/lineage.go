@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"paddock/internal/consensus/zab"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
@@ -122,6 +123,10 @@ func (s *server) wasReplaced() bool { return s.card() != nil && s.card().Replace
 func (e *exam) compareLineages(s *server, members []*server) {
 	if s.staysOut() {
 		e.find(failure, "lineage", s, "it stays out of its ensemble: %s", s.diag.Outside).advise(s.diag.Remedy)
+		return
+	}
+	if s.diag != nil && s.diag.Rival != "" {
+		e.find(failure, "lineage", s, "a second ensemble serves beside it: %s", s.diag.Rival).advise(zab.RivalRemedy)
 		return
 	}
 	own := s.card()

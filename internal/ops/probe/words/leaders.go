@@ -96,3 +96,19 @@ func (c Client) markRivals(ctx context.Context, all []Status, answers []Srvr) {
 		s.Reason = fmt.Sprintf("%s leads too, %s. Stop one side, and see paddock doctor", all[leaders[rival]].Addr, why)
 	}
 }
+
+// markAlarms makes the members not ready that hear a second ensemble themselves. They say so only in lnge, since
+// a failed readiness probe would take both sides from their clients.
+func (c Client) markAlarms(ctx context.Context, all []Status, answers []Srvr) {
+	InParallel(len(all), func(i int) {
+		s := &all[i]
+		if s.State != Ready || !answers[i].Paddock || s.Mode == "standalone" {
+			return
+		}
+		text, _ := c.Ask(ctx, s.Addr, "lnge") // an earlier version raises no alarm
+		if rival := Pairs(text, "\n", ": ")["Second ensemble"]; rival != "" {
+			s.State = NotReady
+			s.Reason = "a second ensemble serves beside it: " + rival
+		}
+	})
+}

@@ -29,6 +29,7 @@ func (c Client) Status(ctx context.Context, addrs []string) []Status {
 	answers := make([]Srvr, len(addrs))
 	InParallel(len(addrs), func(i int) { all[i], answers[i] = c.StatusOf(ctx, addrs[i]) })
 	c.markRivals(ctx, all, answers)
+	c.markAlarms(ctx, all, answers)
 	return all
 }
 
