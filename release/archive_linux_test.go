@@ -74,9 +74,9 @@ func checkParts(t *testing.T, program, sbom, licences string) {
 func TestWheel(t *testing.T) {
 	venv := t.TempDir()
 	run(t, "python3", "-m", "venv", venv)
-	run(t, venv+"/bin/pip", "install", "--disable-pip-version-check", "--no-index", "--find-links", dist, "paddock=="+version(t))
+	run(t, venv+"/bin/pip", "install", "--disable-pip-version-check", "--no-index", "--find-links", dist, "paddock-server=="+version(t))
 	contains(t, run(t, "sh", "-c", `true | "$0" server --temporary`, venv+"/bin/paddock"), " http://127.0.0.1:")
-	run(t, venv+"/bin/pip", "uninstall", "--yes", "paddock")
+	run(t, venv+"/bin/pip", "uninstall", "--yes", "paddock-server")
 	if _, err := os.Stat(venv + "/bin/paddock"); err == nil {
 		t.Error("pip uninstall has left the program")
 	}

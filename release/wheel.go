@@ -22,8 +22,13 @@ var wheelPlatforms = map[string][]string{
 	"windows/arm64": {"win_arm64"},
 }
 
+// wheelProject is the name by which pip knows the wheel. On PyPI, the name paddock is another project's.
+const wheelProject = "paddock-server"
+
 // wheelStem begins the names of a wheel and of its directories. A hyphen separates the parts of those names.
-func (r *release) wheelStem() string { return "paddock-" + strings.ReplaceAll(r.version, "-", "_") }
+func (r *release) wheelStem() string {
+	return strings.ReplaceAll(wheelProject, "-", "_") + "-" + strings.ReplaceAll(r.version, "-", "_")
+}
 
 // wheelName returns the name that pip requires, and whether the target has a wheel.
 func (r *release) wheelName(b *binary) (string, bool) {
@@ -34,7 +39,8 @@ func (r *release) wheelName(b *binary) (string, bool) {
 // wheel writes a Python package without Python code. pip installs its one script, the program, beside the interpreter.
 func (r *release) wheel(w io.Writer, b *binary) error {
 	info := r.wheelStem() + ".dist-info/"
-	metadata := fmt.Sprintf("Metadata-Version: 2.1\nName: paddock\nVersion: %s\nSummary: %s\nLicense: %s\n", r.version, summary, license)
+	metadata := fmt.Sprintf("Metadata-Version: 2.1\nName: %s\nVersion: %s\nSummary: %s\nLicense: %s\n",
+		wheelProject, r.version, summary, license)
 	description := "Wheel-Version: 1.0\nGenerator: paddock\nRoot-Is-Purelib: false\n"
 	for _, platform := range wheelPlatforms[b.os+"/"+b.arch] {
 		description += "Tag: py3-none-" + platform + "\n"
