@@ -69,7 +69,8 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The backups of {{ $labels.job }} lie beside those of another ensemble, or of data that it has lost."}
       - alert: PaddockDataNearsLimit
-        expr: sum without (kind) (paddock_data_bytes) >= (paddock_data_warning_bytes > 0)
+        # Earlier versions lack paddock_data_warning_bytes.
+        expr: sum without (kind) (paddock_data_bytes) >= ((paddock_data_warning_bytes or 0.8 * paddock_data_limit_bytes) > 0)
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The data of {{ $labels.instance }} takes {{ $value | humanize1024 }}B, and nears memory.dataLimit, or else -Xmx or the pod's request. paddock top names what has grown."}
@@ -82,13 +83,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory."}
+      # These two use the former names of their counters, which earlier versions export too.
       - alert: PaddockRuleHoldsClients
-        expr: sum by (job, rule) (rate(paddock_rule_wait_seconds_total[5m])) > 0.5
+        expr: sum by (job, rule) (rate(paddock_rule_wait_seconds[5m])) > 0.5
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "limit.{{ $labels.rule }} of {{ $labels.job }} holds {{ $value | humanize }} connections: its application asks for more than the rule allows."}
       - alert: PaddockRuleRefusesConnections
-        expr: sum by (job, rule) (rate(paddock_rule_connections_refused_total[5m])) > 0
+        expr: sum by (job, rule) (rate(paddock_rule_connections_refused[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "limit.{{ $labels.rule }} of {{ $labels.job }} keeps refusing connections."}

@@ -299,7 +299,7 @@ podSecurityContext:
   fsGroup: 1001
   fsGroupChangePolicy: OnRootMismatch
 containerSecurityContext:
-  # With false, running servers keep their user. New ones get 1001, as in bitnami's image, unless there is no fsGroup either.
+  # With false, helm upgrade keeps the running user. New releases and helm template get bitnami's 1001 if fsGroup is set.
   enabled: true
   runAsUser: 1001
   runAsGroup: 1001

@@ -87,14 +87,16 @@ func TestTemplateTakesOtherForms(t *testing.T) {
 func TestTemplateHasTexts(t *testing.T) {
 	useHelm(t)
 	for flags, text := range map[string]string{
-		"--values=testdata/copied.yaml --set=image.tag=0.1.0-shell,customLivenessProbe.exec.command={/bin/bash}": `image: "paddock:0.1.0-shell"`,
-		"--set-json=image.tag=3.8 --set=image.repository=bitnami/zookeeper":                                      `image: "paddock:0.1.0"`,
-		"--set=image.repository=signoz/zookeeper,image.tag=3.7.1,metrics.service.enabled=true":                   `image: "paddock:0.1.0"`,
-		"--set=serviceAccount.create=false,serviceAccount.name=zk,serviceAccount.grantTo=zk":                     "{kind: ServiceAccount, name: zk,",
-		"--set=containerSecurityContext.enabled=false":                                                           `securityContext: {"runAsUser":1001}`,
-		"--set=podSecurityContext=null":                                                                          `"runAsUser":1001`,
-		"--set-string=podLabels.enabled=true":                                                                    `"enabled":"true"`,
-		"--set-string=nodeSelector.replicaCount=3":                                                               `replicaCount: "3"`,
+		"--values=testdata/copied.yaml --set=image.tag=0.1.0-shell,customLivenessProbe.exec.command={/bin/bash}":        `image: "paddock:0.1.0-shell"`,
+		"--set-json=image.tag=3.8 --set=image.repository=bitnami/zookeeper":                                             `image: "paddock:0.1.0"`,
+		"--set=image.repository=signoz/zookeeper,image.tag=3.7.1,metrics.service.enabled=true":                          `image: "paddock:0.1.0"`,
+		"--set=serviceAccount.create=false,serviceAccount.name=zk,serviceAccount.grantTo=zk":                            "{kind: ServiceAccount, name: zk,",
+		"--set=containerSecurityContext.enabled=false":                                                                  `securityContext: {"runAsUser":1001}`,
+		"--set=metrics.enabled=true,metrics.service.enabled=null":                                                       "name: http-metrics",
+		"--set=volumePermissions.enabled=true,containerSecurityContext.enabled=false,podSecurityContext.runAsUser=2000": `"2000:1001"`,
+		"--set=podSecurityContext=null":                                                                                 `"runAsUser":1001`,
+		"--set-string=podLabels.enabled=true":                                                                           `"enabled":"true"`,
+		"--set-string=nodeSelector.replicaCount=3":                                                                      `replicaCount: "3"`,
 	} {
 		objects, err := template(flags)
 		must(t, err)

@@ -51,7 +51,9 @@ spec:
           image: {{ include "paddock.imageName" (list $ .image) | quote }}
           imagePullPolicy: {{ .image.pullPolicy }}
           {{- include "paddock.securityContext" (list $ .containerSecurityContext) | indent 10 }}
-          command: [chown, -R, "{{ int $v.containerSecurityContext.runAsUser }}:{{ int $v.podSecurityContext.fsGroup }}"{{ range $volume, $_ := $volumes }}, /volumes/{{ $volume }}{{ end }}]
+          {{- $ofServer := include "paddock.container" $ | fromYaml | list }}
+          {{- $user := include "paddock.userOf" (dict "spec" (set (include "paddock.pod" $ | fromYaml) "containers" $ofServer)) }}
+          command: [chown, -R, "{{ $user | default $v.containerSecurityContext.runAsUser | int }}:{{ int $v.podSecurityContext.fsGroup }}"{{ range $volume, $_ := $volumes }}, /volumes/{{ $volume }}{{ end }}]
           resources: {{ include "paddock.resources" (list (dict "Values" .) dict) }}
           volumeMounts:
             {{- range $volume, $_ := $volumes }}
