@@ -217,7 +217,10 @@ func (c *Check) IsContinuedBy(sid int64) bool {
 	if c.Rejects(sid) { // a second leader must not begin before the comparison has ended
 		return relation == lineage.Pending && c.Card().ContinuedBy(*card)
 	}
-	return (c.own.Settled && card.Settled) || relation == lineage.Prefix
+	// An equal id shows nothing. A member whose note is lost can serve alone under that id without the last
+	// write, and a majority that followed it would truncate that write.
+	isSuccessor := c.own.Settled && card.Settled && c.own.ID != card.ID
+	return isSuccessor || relation == lineage.Prefix
 }
 
 // Foreign reports whether neither this server nor the other may follow the other one.

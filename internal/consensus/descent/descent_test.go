@@ -149,6 +149,14 @@ func TestDisputeMakesTheContentDecide(t *testing.T) {
 	}
 }
 
+func TestEqualIDShowsNoContinuation(t *testing.T) {
+	member, behind := newMember(1, settled, history(9, 9)), newMember(2, settled, history(8, 9))
+	meet(member, behind)
+	if member.IsContinuedBy(2) {
+		t.Error("a server that lacks the last write goes on with the history")
+	}
+}
+
 func TestSeededVoter(t *testing.T) {
 	seed := newMember(1, copied, history(5, 9))
 	lags, ahead := newMember(2, settled, history(5, 9)), newMember(3, settled, history(9, 9))

@@ -254,24 +254,21 @@ func TestEditedWeights(t *testing.T) {
 
 func TestSupport(t *testing.T) {
 	for _, c := range []struct {
-		name      string
-		record    Record
-		hasOracle bool
-		present   ids
-		want      Support
+		name    string
+		record  Record
+		present ids
+		want    Support
 	}{
-		{"the list is unchanged", Record{LastServed: three}, false, ids{3}, Majority},
-		{"three of five", Record{LastServed: five}, false, three, Majority},
-		{"two of five", Record{LastServed: five}, false, ids{2, 3}, Forced},
-		{"two of four", Record{LastServed: five[:4]}, false, ids{2, 3}, Overlap},
-		{"two of four, of which one was emptied", Record{LastServed: five[:4]}, false, ids{1, 3}, Forced},
-		{"one of two", Record{LastServed: ids{2, 3}}, false, ids{3}, Overlap},
-		{"one of two with an oracle", Record{LastServed: ids{2, 3}}, true, ids{3}, Forced},
-		{"other voters may have served", Record{LastServed: three, NextVoters: ids{1, 4, 5}}, false, three, Forced},
+		{"the list is unchanged", Record{LastServed: three}, ids{3}, Majority},
+		{"three of five", Record{LastServed: five}, three, Majority},
+		{"two of five", Record{LastServed: five}, ids{2, 3}, Forced},
+		{"two of four", Record{LastServed: five[:4]}, ids{2, 3}, Overlap},
+		{"two of four, of which one was emptied", Record{LastServed: five[:4]}, ids{1, 3}, Forced},
+		{"one of two, which may have had an oracle", Record{LastServed: ids{2, 3}}, ids{3}, Forced},
+		{"other voters may have served", Record{LastServed: three, NextVoters: ids{1, 4, 5}}, three, Forced},
 	} {
 		emptied := Report{Sid: 1, Voters: three, Status: &Status{}}
 		v := ViewOf(3, c.record, listOf(three), own, []Report{emptied, looks(2, c.record.LastServed, 0)})
-		v.opt.HasOracle = c.hasOracle
 		if got := v.Former().Support(func(id int64) bool { return slices.Contains(c.present, id) }); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}

@@ -12,7 +12,6 @@ import (
 // list that was not edited.
 type Former struct {
 	memberships []*quorum.Config
-	hasOracle   bool    // so one of two voters may have committed alone
 	intact      []int64 // are known to have the data that they have logged; an emptied voter or a copy may lack a write
 }
 
@@ -36,7 +35,9 @@ func (f Former) Support(in func(sid int64) bool) Support {
 	for _, m := range f.memberships {
 		switch {
 		case m.Quorum(in):
-		case m.Quorum(absent) || (f.hasOracle && m.IsPair()):
+		case m.Quorum(absent):
+			return Forced
+		case m.IsPair(): // with an oracle, which the edit may have removed, the absent voter has committed alone
 			return Forced
 		default:
 			support = Overlap

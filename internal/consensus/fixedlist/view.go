@@ -38,7 +38,7 @@ func (v View) Former() Former {
 	if !v.edited() {
 		return Former{}
 	}
-	f := Former{memberships: []*quorum.Config{v.lastWeights.Membership(v.lastServed)}, hasOracle: v.opt.HasOracle}
+	f := Former{memberships: []*quorum.Config{v.lastWeights.Membership(v.lastServed)}}
 	if v.opt.Was == nil && v.own.Epoch > 0 {
 		f.intact = append(f.intact, v.opt.Self)
 	}
@@ -245,6 +245,13 @@ func (v View) Behind() bool {
 		return true // that leader may commit a write at any moment after its last report
 	}
 	if v.edited() && v.Former().Support(v.hasNoMore) != Forced {
+		return false
+	}
+	// The other voter of a pair often has a proposal that only an oracle could have committed. Objection waits
+	// while that voter runs. A lasting wait would stop every pair that shrinks under load.
+	wasPair := v.nextVoters == nil && v.lastWeights.Membership(v.lastServed).IsPair()
+	isIntact := slices.Contains(v.lastServed, v.opt.Self) && slices.Contains(v.Former().intact, v.opt.Self)
+	if wasPair && isIntact && !v.opt.HasOracle {
 		return false
 	}
 	return v.wasBehind || slices.ContainsFunc(v.lastServed, v.hasMore)

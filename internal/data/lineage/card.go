@@ -155,7 +155,11 @@ func (c Card) seedAccepts(sid int64, leader Card, content Relation) bool {
 	// Copied files have no writes of their own: what the leader lacks never had a quorum.
 	provenByMember := content == Unproven && leader.vouches() && c.CopyOf == leader.ID
 	olderCopy := c.IsCopy() && (content == Related || provenByMember) && leader.Served && c.Zxid <= leader.Zxid
-	return c.sameID(leader) || c.sameOrigin(sid, leader) || olderCopy
+	// A single server that began with a snapshot may grow from a copy of a later one. If the copies formed a
+	// quorum without that server, they would lack its last writes.
+	beganAsCopy := leader.Seed() && leader.Origin.Kind == Alone && leader.Origin.Continues == ""
+	copyOfSingle := c.IsCopy() && content == Related && beganAsCopy && c.Zxid <= leader.Zxid
+	return c.sameID(leader) || c.sameOrigin(sid, leader) || olderCopy || copyOfSingle
 }
 
 // ShownAsCopyBy reports whether a comparison with a member proves that c's files come from that member's ensemble.

@@ -88,6 +88,8 @@ func TestAcceptsByContent(t *testing.T) {
 		backup    = card(Lineage{Origin: restored}, restored.Zxid)
 		afterIt   = card(settled("z", restored), restored.Zxid+9)
 	)
+	neverMember := alone
+	neverMember.Origin.Continues = ""
 	sole, doubted := x, x
 	sole.SoleVoter = true
 	doubted.Doubted = true
@@ -132,6 +134,9 @@ func TestAcceptsByContent(t *testing.T) {
 		{"data from Apache's server", apache, x, "prefix related diverged unproven"},
 		{"data from Apache's server, copied files", apache, copied(late + 1), "prefix"},
 		{"copied files", copied(late), x, "prefix related"},
+		{"copied files, a single server that began with a copy", copied(late + 2), neverMember, "prefix related"},
+		{"the same, if the files are ahead", copied(late + 6), neverMember, "prefix"},
+		{"copied files, a member that went on alone", copied(late + 2), alone, "prefix"},
 		{"copied files that are ahead", copied(late + 1), x, "prefix"},
 		{"a candidate with copied files", x, copied(late), "prefix"},
 		{"only a snapshot, and a copy of it", snapshotOnly, copied(late), "prefix related"},
