@@ -69,8 +69,10 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The backups of {{ $labels.job }} lie beside those of another ensemble, or of data that it has lost."}
       - alert: PaddockDataNearsLimit
-        # Earlier versions lack paddock_data_warning_bytes.
-        expr: sum without (kind) (paddock_data_bytes) >= ((paddock_data_warning_bytes or 0.8 * paddock_data_limit_bytes) > 0)
+        # The second line is for earlier versions, which lack paddock_data_warning_bytes.
+        expr: >-
+          sum without (kind) (paddock_data_bytes) > paddock_data_warning_bytes and on (job, instance) paddock_data_warning_bytes > 0
+          or sum without (kind) (paddock_data_bytes) > 0.8 * paddock_data_limit_bytes and on (job, instance) paddock_data_limit_bytes > 0
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The data of {{ $labels.instance }} takes {{ $value | humanize1024 }}B, and nears memory.dataLimit, or else -Xmx or the pod's request. paddock top names what has grown."}
