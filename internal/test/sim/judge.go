@@ -15,11 +15,18 @@ import (
 // judge records the committed history and the leader of each epoch.
 type judge struct {
 	chain   []*moment      // the committed history; the first is the empty one
-	by      []int64        // the server that committed each first
+	by      []committer    // the server that committed each first
 	members *quorum.Config // the newest that is in force
 	reign   map[int64]reign
 
 	sessionJudge
+}
+
+// A committer is a server and the epoch in which it has committed a transaction. That epoch can be later than the
+// zxid's: a new leader commits what it has inherited, which includes the writes that it has made as a single server.
+type committer struct {
+	sid   int64
+	epoch int64
 }
 
 type reign struct {
@@ -28,7 +35,7 @@ type reign struct {
 }
 
 func (j *judge) begin(root *moment, members *quorum.Config) {
-	j.chain, j.by, j.members, j.reign = []*moment{root}, []int64{0}, members, map[int64]reign{}
+	j.chain, j.by, j.members, j.reign = []*moment{root}, []committer{{}}, members, map[int64]reign{}
 	j.sessionJudge = newSessionJudge()
 }
 
@@ -58,7 +65,8 @@ func (r *run) holds(s *server) {
 		return
 	}
 	for _, m := range slices.Backward(more) {
-		r.chain, r.by = append(r.chain, m), append(r.by, s.id)
+		r.chain = append(r.chain, m)
+		r.by = append(r.by, committer{s.id, max(s.status.Epoch, int64(m.zxid.Epoch()))})
 		r.changes(r.membershipOf(m.data))
 		r.trace("committed", s.id, int64(m.zxid), m.txn.Session, int64(m.txn.Cxid), int64(m.txn.Type), int64(m.code()))
 		r.checkLifetime(m)
@@ -98,7 +106,7 @@ func (r *run) kept() {
 		}
 	}
 	if !r.decide(func(id int64) bool { return slices.Contains(have, id) }, r.members) {
-		r.fail("%s, which server %d has committed, is on the disks of %v, no quorum", short(last.zxid), r.by[last.depth], have)
+		r.fail("%s, which server %d has committed, is on the disks of %v, no quorum", short(last.zxid), r.by[last.depth].sid, have)
 	}
 }
 
@@ -114,7 +122,16 @@ func (r *run) differ(s *server, m *moment) {
 		m = m.prev
 	}
 	was := r.chain[m.depth]
-	r.fail("servers %d and %d differ at %s: %s there", r.by[m.depth], s.id, short(was.zxid), short(m.zxid))
+	r.fail("servers %d and %d differ at %s: %s there", r.by[m.depth].sid, s.id, short(was.zxid), short(m.zxid))
+}
+
+// lastCommittedBefore returns the place in the chain of the last transaction that an earlier epoch has committed.
+func (j *judge) lastCommittedBefore(epoch int64) int {
+	last := len(j.chain) - 1
+	for last > 0 && j.by[last].epoch >= epoch {
+		last--
+	}
+	return last
 }
 
 // joins checks that a server which acknowledges a new leader has on disk all commits of
@@ -134,12 +151,9 @@ func (r *run) joins(s *server, epoch int64) {
 		s.fail("%v", err)
 		return
 	}
-	last := len(r.chain) - 1
-	for last > 0 && int64(r.chain[last].zxid.Epoch()) >= epoch {
-		last--
-	}
+	last := r.lastCommittedBefore(epoch)
 	if m.depth < last || m.ancestor(last) != r.chain[last] {
-		r.fail("server %d joins epoch %x without %s, which server %d has committed", s.id, epoch, short(r.chain[last].zxid), r.by[last])
+		r.fail("server %d joins epoch %x without %s, which server %d has committed", s.id, epoch, short(r.chain[last].zxid), r.by[last].sid)
 	}
 }
 
@@ -160,7 +174,7 @@ func (r *run) sendsBack(from, s *server, z proto.Zxid) {
 		}
 		n, ok := slices.BinarySearchFunc(r.chain, e.Zxid, func(m *moment, z proto.Zxid) int { return cmp.Compare(m.zxid, z) })
 		if ok {
-			r.fail("server %d sends %d back to %s behind %s, which server %d has committed", from.id, s.id, short(z), short(e.Zxid), r.by[n])
+			r.fail("server %d sends %d back to %s behind %s, which server %d has committed", from.id, s.id, short(z), short(e.Zxid), r.by[n].sid)
 			return
 		}
 	}
@@ -179,10 +193,7 @@ func (r *run) leads(s *server, epoch int64) {
 // reigns checks that a new leader has all commits of earlier epochs. Later epochs do not
 // count, because it may already have a successor.
 func (r *run) reigns(s *server) {
-	last := len(r.chain) - 1
-	for last > 0 && int64(r.chain[last].zxid.Epoch()) >= s.status.Epoch {
-		last--
-	}
+	last := r.lastCommittedBefore(s.status.Epoch)
 	m := s.decided
 	if m.depth >= last && m.ancestor(last) == r.chain[last] {
 		return
@@ -191,7 +202,7 @@ func (r *run) reigns(s *server) {
 	for n > 0 && (m.depth < n || m.ancestor(n) != r.chain[n]) {
 		n--
 	}
-	r.fail("server %d leads epoch %x without %s, which server %d has committed", s.id, s.status.Epoch, short(r.chain[n+1].zxid), r.by[n+1])
+	r.fail("server %d leads epoch %x without %s, which server %d has committed", s.id, s.status.Epoch, short(r.chain[n+1].zxid), r.by[n+1].sid)
 }
 
 // unsettled returns why the servers do not agree, or "" if they do. While clients still

@@ -151,6 +151,18 @@ func TestJudgeRejects(t *testing.T) {
 			b.status.Epoch = 1
 			r.reigns(b)
 		}, ""},
+		{"a late leader whose successor has committed an older transaction", func(t *testing.T, r *run, a, b *server) {
+			a.status.Epoch = 3
+			a.applies(t, entry(z(1), 1, 1, "1"))
+			b.status.Epoch = 2
+			r.reigns(b)
+		}, ""},
+		{"a leader that lacks what its predecessor has inherited", func(t *testing.T, r *run, a, b *server) {
+			a.status.Epoch = 3
+			a.applies(t, entry(z(1), 1, 1, "1"))
+			b.status.Epoch = 4
+			r.reigns(b)
+		}, "server 2 leads epoch 4 without 1:1, which server 1 has committed"},
 		{"a request done twice", func(t *testing.T, r *run, a, b *server) {
 			a.applies(t, entry(z(1), 7, 1, "1"), entry(z(2), 7, 1, "1"))
 			r.verdict()
