@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
@@ -181,6 +182,94 @@ func TestDivergedMemberWaitsForAQuorum(t *testing.T) {
 		c.Kill(odd)
 		c.Start(odd)
 		c.has(odd, "/good", "/one", "/two")
+	})
+}
+
+// loseSoundCopy leaves /latest only on a member whose tree differs. Of the other two, which are down, one is
+// behind and one is empty.
+func (c *cluster) loseSoundCopy() (odd, behind, empty int) {
+	c.Start()
+	empty = c.Leader()
+	odd, behind = empty%3+1, (empty+1)%3+1
+	c.agree()
+	c.Kill(behind)
+	plant(c.Server(odd).Local().Tree(), "/stray")
+	c.create(c.connect(empty), "/latest")
+	c.wantShut(odd, "no quorum says")
+	c.Kill(empty)
+	c.wipe(empty)
+	return odd, behind, empty
+}
+
+// wantNoLeader checks that a minute passes without a leader.
+func (c *cluster) wantNoLeader(sids ...int) {
+	c.t.Helper()
+	time.Sleep(time.Minute)
+	for _, sid := range sids {
+		if mode := c.Server(sid).Mode(); mode != "" {
+			c.t.Fatalf("server %d serves as %s", sid, mode)
+		}
+	}
+}
+
+// An empty voter and one that is behind are a quorum. Their leader would truncate the latest write.
+func TestEmptyVoterWaitsForTheWritesOfADivergedMember(t *testing.T) {
+	digestNote := func(c *cluster, sid int) string { return c.file(sid, ".paddock.digest") }
+	for _, autocreate := range []string{"true", "false"} {
+		runInBubble(t, "the operator lets the member lead, db.autocreate="+autocreate, func(t *testing.T) {
+			c := newDigestCluster(t, "ppp", "")
+			odd, behind, empty := c.loseSoundCopy()
+			c.Server(empty).Settings["db.autocreate"] = autocreate
+			c.Start(empty, behind)
+			c.wantNoLeader(odd, behind, empty)
+			c.Kill(odd)
+			c.wantNoLeader(behind, empty)
+			c.must(os.Remove(digestNote(c, odd)))
+			c.Start(odd)
+			for _, s := range c.Servers {
+				c.has(s.ID, "/good", "/latest")
+			}
+		})
+	}
+	runInBubble(t, "the member is lost for good", func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		odd, behind, empty := c.loseSoundCopy()
+		c.Start(empty, behind)
+		c.said(empty, "restart this server")
+		c.Kill(odd)
+		c.Kill(empty)
+		c.Start(empty)
+		c.has(empty, "/good")
+	})
+	runInBubble(t, "a difference that was brought along needs no operator", func(t *testing.T) {
+		c := newDigestCluster(t, "ppp", "")
+		odd, behind, empty := c.loseSoundCopy()
+		c.Kill(odd)
+		c.must(os.WriteFile(digestNote(c, odd), []byte(`{"epoch":2,"differs":true,"brought_along":true}`), 0o644))
+		c.Start(odd, empty, behind)
+		for _, s := range c.Servers {
+			c.has(s.ID, "/good", "/latest")
+		}
+	})
+}
+
+// The manual's way out with two voters, if the leader's tree is the wrong one.
+func TestEmptiedLeaderVotesForTheDivergedMember(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newDigestCluster(t, "pp", "")
+		c.Start()
+		leader := c.Leader()
+		other := leader%2 + 1
+		plant(c.Server(leader).Local().Tree(), "/stray")
+		c.create(c.connect(leader), "/one")
+		c.wantShut(other, "no quorum says")
+		c.Kill(leader)
+		c.wipe(leader)
+		c.Start(leader)
+		c.has(leader, "/good", "/one")
+		if c.holds(leader, "/stray") {
+			t.Error("the wrong tree is back")
+		}
 	})
 }
 

@@ -156,7 +156,7 @@ func (c *Check) Heard(now time.Duration, voter int64, s Status, looking bool) {
 }
 
 // HeardOlderData is called after Heard, if a looking voter proposes older data than this server has. empty says
-// that the voter's vote counts for nobody, as when it has lost its disk.
+// that the voter has no data, as when it has lost its disk.
 func (c *Check) HeardOlderData(voter int64, empty bool) {
 	r := c.opt.Remote(voter)
 	r.behind, r.empty = true, empty

@@ -119,8 +119,8 @@ func (c *Check) decideCandidacy(in Situation) (_ Action, wake time.Duration) {
 	return Stand, Never
 }
 
-// isOnlyCandidate reports whether no voter with a better claim can win. An empty voter helps to elect nobody, so the
-// others need this server's vote. This server votes only for a candidate that has its latest transactions.
+// isOnlyCandidate reports whether no voter with a better claim can win. Neither an empty voter nor this server votes
+// for a candidate that lacks this server's latest transactions.
 func (c *Check) isOnlyCandidate(better func(sid int64) bool, members *quorum.Config) bool {
 	canVote := func(sid int64) bool { return better(sid) && !c.opt.Remote(sid).empty }
 	mayHaveAsMuch := func(sid int64) bool { return better(sid) && !c.opt.Remote(sid).behind }

@@ -51,6 +51,8 @@ type digestCheck struct {
 	askers   []int64      // the servers that wait for this server's next comparison
 	guarding bool         // the last Out.Guard
 	reported DigestStatus // the status at the end of the last step
+
+	bestAbstainer quorum.Position // see heardAbstainer
 }
 
 func newDigestCheck(p *Peer, st State) *digestCheck {
@@ -124,10 +126,14 @@ func (d *digestCheck) notified(ev Notified) {
 	if fromVoter {
 		looking := ev.Note.State == proto.Looking
 		d.Heard(p.now, ev.From, s, looking)
-		empty := ev.Note.Zxid == untrusted
-		older := p.position().After(quorum.Position{Epoch: ev.Note.PeerEpoch, Zxid: int64(ev.Note.Zxid)})
-		if looking && (empty || older) {
+		proposed := quorum.Position{Epoch: ev.Note.PeerEpoch, Zxid: int64(ev.Note.Zxid)}
+		empty := ev.Note.Zxid == untrusted || p.descent.isBlank(ev.From)
+		if looking && (empty || p.position().After(proposed)) {
 			d.HeardOlderData(ev.From, empty)
+		}
+		abstains := s.InDoubt() && ev.Note.Leader == noCandidate
+		if looking && abstains && !empty {
+			d.heardAbstainer(ev.From, proposed)
 		}
 	}
 	sameLeader := p.stage == Broadcast && s.Epoch == p.epoch
@@ -136,6 +142,28 @@ func (d *digestCheck) notified(ev Notified) {
 		d.askers = append(d.askers, ev.From)
 		p.out.Compare = true
 	}
+}
+
+// heardAbstainer records the position of a voter that is no candidate because its tree is in doubt, if this server is an
+// empty voter. The record outlasts the connection, since the operator stops that voter to remove its digest note.
+func (d *digestCheck) heardAbstainer(sid int64, data quorum.Position) {
+	p := d.p
+	if p.last != 0 || !p.election.isVoter(p.sid) || !data.After(d.bestAbstainer) {
+		return
+	}
+	d.bestAbstainer = data
+	p.line(true, "this server has no data, so it votes only for a server with the transactions of a voter whose tree is in doubt. "+
+		`If nobody is elected, see "A member whose tree differs" in the manual. If that voter is lost for good or was emptied, restart this server`,
+		"sid", sid, "epoch", data.Epoch, "zxid", proto.Zxid(data.Zxid))
+}
+
+// floor returns the minimum position that this server votes for. An empty server may have acknowledged writes that
+// now only a voter in doubt has. If it elected a voter that is behind, the new leader would truncate those writes.
+func (d *digestCheck) floor() quorum.Position {
+	if d.p.last != 0 {
+		return quorum.Position{}
+	}
+	return d.bestAbstainer
 }
 
 // tell sends this server's vote, which carries the status.

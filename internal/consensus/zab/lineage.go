@@ -97,6 +97,15 @@ func (d *descentCheck) isContinuedBy(sid int64) bool {
 // isSeed reports whether this server has data that no ensemble has served.
 func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().Seed() }
 
+// isBlank reports whether the card of another server says that it has no data.
+func (d *descentCheck) isBlank(sid int64) bool {
+	if d.check == nil {
+		return false
+	}
+	card := d.check.CardOf(sid)
+	return card != nil && card.Blank()
+}
+
 // wasServed reports whether an ensemble may have served this server's data.
 func (d *descentCheck) wasServed() bool { return d.check == nil || d.check.Card().Served }
 
@@ -315,7 +324,11 @@ func (d *descentCheck) currentRestraint() descent.Restraint {
 	if d.p.succession.waitsForGone() {
 		return descent.Restraint{Abstains: true}
 	}
-	return d.check.Restraint(d.p.election.voters, d.hasVoted, d.p.now < d.waitEnds())
+	r := d.check.Restraint(d.p.election.voters, d.hasVoted, d.p.now < d.waitEnds())
+	if floor := d.p.digest.floor(); floor.After(r.Floor) {
+		r.Floor = floor
+	}
+	return r
 }
 
 func (d *descentCheck) hasVoted(sid int64) bool { return d.p.remote(sid).voted }
