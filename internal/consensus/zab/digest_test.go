@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/digestcheck"
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -59,6 +60,40 @@ func TestServerInDoubtStandsWhenItIsNeeded(t *testing.T) {
 	p.Step(5*time.Second, Tick{})
 	if leader := p.election.proposal.leader; leader != 2 {
 		t.Errorf("after syncLimit it votes for %d", leader)
+	}
+}
+
+// The empty server 3 votes for server 2, and only then hears server 1, which is in doubt and has more.
+func TestEmptyVoterTakesItsVoteBack(t *testing.T) {
+	p := New(Options{Tick: time.Second, InitLimit: 10, SyncLimit: 5, Guard: true, Rand: rand.New(rand.NewSource(1))},
+		State{Sid: 3, Committed: threeVoters(), Lineage: &lineage.Lineage{}})
+	p.Step(0, Tick{})
+	served := lineage.Lineage{Served: true}
+	behind := &Extra{Card: &lineage.Card{Lineage: served, Zxid: proto.NewZxid(1, 2), CurrentEpoch: 1}}
+	inDoubt := &Extra{Card: &lineage.Card{Lineage: served, Zxid: proto.NewZxid(1, 3), CurrentEpoch: 1}, DigestStatus: &DigestStatus{Differs: true}}
+	says := func(from int64, extra *Extra, state proto.PeerState, leader int64, z proto.Zxid) {
+		p.Step(0, Notified{From: from, Extra: extra, Note: proto.Notification{State: state, Leader: leader, Zxid: z, PeerEpoch: 1, ElectionEpoch: 1}})
+	}
+	says(2, behind, proto.Looking, 2, behind.Card.Zxid)
+	if leader := p.election.proposal.leader; leader != 2 {
+		t.Fatalf("it first votes for %d", leader)
+	}
+	says(1, inDoubt, proto.Looking, noCandidate, inDoubt.Card.Zxid)
+	if leader := p.election.proposal.leader; leader != noCandidate {
+		t.Errorf("it still votes for %d", leader)
+	}
+
+	says(2, behind, proto.Leading, 2, behind.Card.Zxid)
+	says(1, inDoubt, proto.Following, 2, behind.Card.Zxid)
+	if p.role != proto.Looking {
+		t.Fatal("it follows a leader that its former vote has elected")
+	}
+
+	serving := &Extra{Card: &lineage.Card{Lineage: served, Zxid: behind.Card.Zxid, CurrentEpoch: 1, Serving: true}}
+	says(2, serving, proto.Leading, 2, behind.Card.Zxid)
+	says(1, inDoubt, proto.Following, 2, behind.Card.Zxid)
+	if p.role != proto.Following {
+		t.Error("it does not follow a leader that serves without it")
 	}
 }
 

@@ -76,6 +76,7 @@ type election struct {
 
 	rejects         func(sid int64) bool // whether a server has another lineage
 	rejectedLeaders map[int64]bool       // those of them that lead
+	isBelowFloor    func(sid int64) bool // whether a server has too little data for this one to make it the leader
 
 	vetoes func(vote) bool      // whether a quorum of this list is not enough for that candidate: see fixedList
 	echoes func(sid int64) bool // whether a server answers each message of this one, which therefore must not answer it
@@ -94,7 +95,7 @@ type election struct {
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
 		shuns: func(int64) bool { return false }, answered: map[int64]strangerAnswer{},
-		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{},
+		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}, isBelowFloor: func(int64) bool { return false },
 		vetoes: func(vote) bool { return false }, echoes: func(int64) bool { return false }}
 }
 

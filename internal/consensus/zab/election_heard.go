@@ -36,7 +36,7 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		}
 	case b.state == proto.Looking:
 		e.heardLooking(now, from, b)
-	case e.rejects(b.leader):
+	case e.rejects(b.leader), e.isBelowFloor(b.leader):
 		delete(e.cast, from)
 		delete(e.settled, from)
 	case b.state != proto.Observing && e.isVoter(b.leader) && !e.shuns(b.leader):

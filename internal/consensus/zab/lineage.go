@@ -37,6 +37,7 @@ func (LookedUp) event() {}
 func (d *descentCheck) init(p *Peer, st State) {
 	d.p = p
 	p.election.rejects = d.rejects
+	p.election.isBelowFloor = d.isBelowFloor
 	if st.Lineage == nil {
 		return
 	}
@@ -97,13 +98,29 @@ func (d *descentCheck) isContinuedBy(sid int64) bool {
 // isSeed reports whether this server has data that no ensemble has served.
 func (d *descentCheck) isSeed() bool { return d.check != nil && d.check.Card().Seed() }
 
-// isBlank reports whether the card of another server says that it has no data.
-func (d *descentCheck) isBlank(sid int64) bool {
+// cardOf returns the card of another server, or nil.
+func (d *descentCheck) cardOf(sid int64) *lineage.Card {
 	if d.check == nil {
+		return nil
+	}
+	return d.check.CardOf(sid)
+}
+
+// isBlank reports whether another server says that it has no data.
+func (d *descentCheck) isBlank(sid int64) bool {
+	card := d.cardOf(sid)
+	return card != nil && card.Blank()
+}
+
+// isBelowFloor reports whether another server does not serve yet, and has less data than digestCheck.floor. This server
+// may have voted for it before the floor rose. The others still count that vote, so only a refusal to follow takes it back.
+func (d *descentCheck) isBelowFloor(sid int64) bool {
+	floor := d.p.digest.floor()
+	if floor == (quorum.Position{}) {
 		return false
 	}
-	card := d.check.CardOf(sid)
-	return card != nil && card.Blank()
+	card := d.cardOf(sid)
+	return card != nil && !card.Serving && floor.After(quorum.Position{Epoch: card.CurrentEpoch, Zxid: int64(card.Zxid)})
 }
 
 // wasServed reports whether an ensemble may have served this server's data.
