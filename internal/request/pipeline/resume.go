@@ -30,11 +30,19 @@ func (p *Pipeline) endResume(u *resume) {
 	p.resumes = slices.Delete(p.resumes, i, i+1)
 }
 
-// endResumes forgets all resumes and returns their clients, oldest first.
+const whySuperseded = "another connection has resumed its session meanwhile"
+
+// endResumes forgets all resumes and returns the clients that may try again in the next role, oldest first.
+// A superseded handshake must not: it would take the session from the connection that its client uses now.
 func (p *Pipeline) endResumes() (list []*Client) {
 	for len(p.resumes) > 0 {
-		list = append(list, p.resumes[0].c)
-		p.endResume(p.resumes[0])
+		u := p.resumes[0]
+		p.endResume(u)
+		if u.superseded {
+			u.c.refuse(whySuperseded)
+			continue
+		}
+		list = append(list, u.c)
 	}
 	return list
 }
@@ -55,7 +63,7 @@ func (p *Pipeline) tryResume(u *resume) {
 	})
 	p.endResume(u)
 	if superseded || s.Owner() != nil {
-		u.c.refuse("another connection has resumed its session meanwhile")
+		u.c.refuse(whySuperseded)
 		return
 	}
 	now := p.now()
