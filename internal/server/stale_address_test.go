@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/request/pipeline"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 	"paddock/internal/test/testdns"
 )
 
@@ -30,6 +32,40 @@ func TestServerWithAStaleAddressIsReached(t *testing.T) {
 			c.has(3, "/reached")
 		})
 	}
+}
+
+// While an ensemble grows, a new server serves before it is a member. It may have a stale address of the next leader.
+func TestJoinerSendsItsClientsAwayWithoutALeader(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		const member, joiner = 1, 4
+		c := newCluster(t, "ppp", "members.managed=true\n")
+		c.Start()
+		c.Leader()
+		c.Members = append(c.Members, c.Add('p'))
+		c.Start(joiner)
+		c.Leader()
+		c.create(c.connect(member), "/member")
+		c.create(c.connect(joiner), "/joiner")
+		hasClient := func(sid int) (found bool) {
+			c.Server(sid).Local().EachClient(func(cl *pipeline.Client) { found = found || cl.Session() != nil })
+			return found
+		}
+
+		c.Kill(2)
+		c.Kill(3)
+		time.Sleep(500 * time.Millisecond)
+		if !hasClient(member) || hasClient(joiner) {
+			t.Errorf("the member has its client: %v; the new server has its client: %v", hasClient(member), hasClient(joiner))
+		}
+		began := time.Now()
+		if c.admits(joiner) || time.Since(began) > 0 {
+			t.Errorf("the new server has held a handshake for %v", time.Since(began))
+		}
+
+		c.Start(2, 3)
+		c.Leader()
+		c.create(c.connect(joiner), "/after")
+	})
 }
 
 // nameMembers gives the server lines the hosts zk1.example and so on, and returns their zone.

@@ -24,8 +24,9 @@ type role struct {
 	upstream   *upstream // set while this server serves as a learner
 	listener   listener
 	clientPort clientPort
-	restoring  bool // between Out.Restore and Restored
-	offered    bool // see zab.Lease.Keeper
+	restoring  bool      // between Out.Restore and Restored
+	offered    bool      // see zab.Lease.Keeper
+	lease      zab.Lease // the last one from the peer
 
 	readOnly   bool          // reads are served without a leader
 	readOnlyAt time.Duration // when that begins
@@ -58,6 +59,9 @@ func (r *role) become(s zab.Status) {
 	}
 	r.listener.open(r.portFor(s))
 	r.scheduleReadOnly()
+	if r.opt.State.Managed != nil {
+		r.contact(r.lease) // see isJoinerWithoutLeader
+	}
 	if serves && !continues {
 		r.serve(s)
 	}
@@ -144,6 +148,8 @@ func (r *role) runTimers(now time.Duration) time.Duration {
 
 // contact passes on what the peer knows of its leader or quorum.
 func (r *role) contact(c zab.Lease) {
+	r.lease = c
+	c.Away = c.Away || r.isJoinerWithoutLeader()
 	r.quick.Store(c.Quick)
 	if c.Keeper != r.offered {
 		r.offered = c.Keeper
@@ -156,6 +162,13 @@ func (r *role) contact(c zab.Lease) {
 	if c.Away {
 		r.silenceAt = 0
 	}
+}
+
+// isJoinerWithoutLeader reports whether this is a managed server that is no member, and does not serve. Such a server
+// sends its clients away at once. New pods call only voters, so it may not reach the next leader until a cache of DNS
+// ends (decision 0020), and its clients' writes would wait that long.
+func (r *role) isJoinerWithoutLeader() bool {
+	return r.opt.State.Managed != nil && r.status.Stage != zab.Broadcast && len(r.view.lookup(r.opt.Sid)) == 0
 }
 
 // checkSilence disconnects the clients whose sessions may soon expire elsewhere, since
