@@ -220,8 +220,13 @@ func TestEmptyVoterWaitsForTheWritesOfADivergedMember(t *testing.T) {
 			c := newDigestCluster(t, "ppp", "")
 			odd, behind, empty := c.loseSoundCopy()
 			c.Server(empty).Settings["db.autocreate"] = autocreate
+			c.must(os.Remove(c.Server(empty).ConfigFile())) // or the member would keep its former settings
 			c.Start(empty, behind)
 			c.wantNoLeader(odd, behind, empty)
+			hasVote := len(c.Server(empty).Log.Lines("so it votes only for")) > 0
+			if hasVote != (autocreate == "true") {
+				t.Errorf("the empty server has a vote: %v", hasVote)
+			}
 			c.Kill(odd)
 			c.wantNoLeader(behind, empty)
 			c.must(os.Remove(digestNote(c, odd)))
