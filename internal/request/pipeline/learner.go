@@ -88,9 +88,7 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 
 func (l *learner) connect(c *Client) (ok bool, why string) {
 	if l.p.leases.cutOff(l.p.admission.terms.Load().minTimeout) {
-		for _, u := range l.p.resumes { // this handshake may take the place of one
-			u.superseded = true
-		}
+		l.p.supersedeResumes(c.hello.SessionID)
 		return false, "this server has no contact with its leader"
 	}
 	l.p.beginLease(c)

@@ -105,7 +105,7 @@ type resume struct {
 	last   proto.Zxid // at a leader: the last of these
 	done   bool
 
-	superseded bool // a later handshake was refused
+	superseded bool // a later handshake for the session was refused
 }
 
 // recentSet remembers at least the last recentIDs. Far fewer sessions end while a learner

@@ -32,8 +32,17 @@ func (p *Pipeline) endResume(u *resume) {
 
 const whySuperseded = "another connection has resumed its session meanwhile"
 
+// supersedeResumes marks the waiting handshakes of a session, whose client has given them up for a later one.
+func (p *Pipeline) supersedeResumes(sessionID int64) {
+	for _, u := range p.resumes {
+		if u.c.hello.SessionID == sessionID {
+			u.superseded = true
+		}
+	}
+}
+
 // endResumes forgets all resumes and returns the clients that may try again in the next role, oldest first.
-// A superseded handshake must not: it would take the session from the connection that its client uses now.
+// It refuses a superseded handshake, which would take the session from the connection that its client uses now.
 func (p *Pipeline) endResumes() (list []*Client) {
 	for len(p.resumes) > 0 {
 		u := p.resumes[0]
