@@ -76,7 +76,7 @@ type election struct {
 
 	rejects         func(sid int64) bool // whether a server has another lineage
 	rejectedLeaders map[int64]bool       // those of them that lead
-	isBelowFloor    func(sid int64) bool // whether a server has too little data for this one to make it the leader
+	isBelowFloor    func(sid int64) bool // whether a candidate lacks transactions that this server may have acknowledged
 
 	vetoes func(vote) bool      // whether a quorum of this list is not enough for that candidate: see fixedList
 	echoes func(sid int64) bool // whether a server answers each message of this one, which therefore must not answer it

@@ -112,8 +112,9 @@ func (d *descentCheck) isBlank(sid int64) bool {
 	return card != nil && card.Blank()
 }
 
-// isBelowFloor reports whether another server does not serve yet, and has less data than digestCheck.floor. This server
-// may have voted for it before the floor rose. The others still count that vote, so only a refusal to follow takes it back.
+// isBelowFloor reports whether a candidate does not serve yet, and has less data than digestCheck.floor.
+// This server may have voted for the candidate before the floor rose, and the other voters still count that vote.
+// So the election does not follow such a candidate, which could otherwise truncate acknowledged writes.
 func (d *descentCheck) isBelowFloor(sid int64) bool {
 	floor := d.p.digest.floor()
 	if floor == (quorum.Position{}) {

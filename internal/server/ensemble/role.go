@@ -60,7 +60,7 @@ func (r *role) become(s zab.Status) {
 	r.listener.open(r.portFor(s))
 	r.scheduleReadOnly()
 	if r.opt.State.Managed != nil {
-		r.contact(r.lease) // see isJoinerWithoutLeader
+		r.contact(r.lease) // isJoinerWithoutLeader depends on the status, which has changed
 	}
 	if serves && !continues {
 		r.serve(s)
@@ -165,8 +165,8 @@ func (r *role) contact(c zab.Lease) {
 }
 
 // isJoinerWithoutLeader reports whether this is a managed server that is no member, and does not serve. Such a server
-// sends its clients away at once. New pods call only voters, so it may not reach the next leader until a cache of DNS
-// ends (decision 0020), and its clients' writes would wait that long.
+// disconnects its clients at once. A restarted leader tells only the voters its new address (decision 0020), so this
+// server might not reach the leader until the old address expires in DNS, and its clients' writes would wait that long.
 func (r *role) isJoinerWithoutLeader() bool {
 	return r.opt.State.Managed != nil && r.status.Stage != zab.Broadcast && len(r.view.lookup(r.opt.Sid)) == 0
 }
