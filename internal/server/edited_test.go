@@ -26,6 +26,7 @@ func (c *cluster) lineageID(sid int) string {
 // shrinksBesideLeader returns five voters whose leader is not among the first three, and edits the list for later starts.
 func shrinksBesideLeader(t *testing.T) (c *cluster, edit func(sid int)) {
 	c = newCluster(t, "ppppp", "")
+	c.slowDisks()
 	c.Start(3, 4, 5)
 	leader := c.Leader()
 	c.Start(1, 2)
@@ -60,6 +61,18 @@ func TestShorterListGetsReadyBesideItsLeader(t *testing.T) {
 		if now := c.lineageID(1); now != id {
 			t.Errorf("the lineage %s has followed %s", now, id)
 		}
+	})
+}
+
+// While clients write, the reports of the positions are out of date, so servers 4 and 5 may win elections in turn.
+func TestShorterListGetsReadyDuringWrites(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, edit := shrinksBesideLeader(t)
+		load := c.startWriters(3)
+		edit(1)
+		c.has(1, "/before")
+		load.more("after the edit")
+		load.finish()
 	})
 }
 

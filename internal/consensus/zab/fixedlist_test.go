@@ -127,3 +127,30 @@ func TestLeaderLeavesApachesServerInSilence(t *testing.T) {
 		t.Error("a voter that may have restarted with another list gets no reports")
 	}
 }
+
+// The list of server 3 lacks the leader, which hands over to server 1 and is then elected again each time.
+func TestFailedHandOverIsRepeatedWithinALimit(t *testing.T) {
+	const heir, edited, limit = 1, 3, 3
+	b := newBench(t, Options{Heartbeat: 100 * time.Millisecond, Suspect: time.Minute}, State{Sid: 2, Committed: voters(0, 1, 2, 3)})
+	for attempt := uint32(1); attempt <= limit+1; attempt++ {
+		link, previous := LinkID(attempt), attempt-1
+		b.step(Notified{From: heir, Note: proto.Notification{
+			State: proto.Looking, Leader: 2, Zxid: b.p.last, ElectionEpoch: b.p.election.round + 1, PeerEpoch: int64(previous), Version: 2,
+		}})
+		b.idle(300 * time.Millisecond)
+		b.step(LinkUp{Link: link})
+		b.says(link, info(heir, previous), ackEpoch(int32(previous), 0), withZxid(proto.PacketAck, attempt, 0))
+		if b.status.Stage != Broadcast {
+			t.Fatalf("before attempt %d, the status is %+v", attempt, b.status)
+		}
+		b.says(link, withZxid(proto.PacketAck, attempt, 0)) // of UPTODATE
+		b.step(Notified{From: edited, Config: voters(0, heir, edited), Note: proto.Notification{State: proto.Looking, Leader: edited, ElectionEpoch: 1, Version: 2}})
+		b.idle(b.p.opt.Tick / 2)
+		handsOver := attempt <= limit
+		if b.looks() != handsOver {
+			t.Fatalf("after attempt %d, the status is %+v", attempt, b.status)
+		}
+		b.step(Reachable{Sid: edited})
+		b.idle(b.p.opt.sync()) // the vote for the heir ends
+	}
+}
