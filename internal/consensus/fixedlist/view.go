@@ -172,13 +172,21 @@ func (v View) Leader(stuck bool) (Report, bool) {
 	return Report{}, false
 }
 
-// Objection returns why a candidate whose data is at this position must not lead, or "".
-func (v View) Objection(candidate quorum.Position) string {
+// OtherLeader describes a serving leader with another list that rules out a second leader, or returns "".
+func (v View) OtherLeader() string {
 	for _, r := range v.reports {
 		if v.counts(r) {
 			return fmt.Sprintf("server %d leads with the voters %v, and the list here has %v. Give all servers the same server lines",
 				r.Sid, describe(r.Voters, r.Weights), v.ownText())
 		}
+	}
+	return ""
+}
+
+// Objection returns why a candidate whose data is at this position must not lead, or "".
+func (v View) Objection(candidate quorum.Position) string {
+	if why := v.OtherLeader(); why != "" {
+		return why
 	}
 	if ahead := v.ahead(candidate); ahead != nil {
 		why := fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+

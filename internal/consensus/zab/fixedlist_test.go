@@ -4,6 +4,7 @@ package zab
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -152,5 +153,33 @@ func TestFailedHandOverIsRepeatedWithinALimit(t *testing.T) {
 		}
 		b.step(Reachable{Sid: edited})
 		b.idle(b.p.opt.sync()) // the vote for the heir ends
+	}
+}
+
+// An observer elects nobody, so it needs no advice on writes that a leader of its list would lack.
+func TestObserverWaitsOnlyForALeaderThatItsListLacks(t *testing.T) {
+	const voter, observer, unlisted = 3, 4, 5
+	last, lastServed := proto.NewZxid(4, 4), []int64{1, 2, unlisted}
+	for _, sid := range []int64{voter, observer} {
+		note := ofLineage("x")
+		note.LastServed, note.BehindAt = lastServed, last
+		list := voters(0, 1, 2, 3)
+		list.Members = append(list.Members, testMember(observer, true))
+		b := newBench(t, Options{Heartbeat: 100 * time.Millisecond, Suspect: time.Minute},
+			State{Sid: sid, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: last, Lineage: note, Committed: list})
+		b.idle(3 * time.Second)
+		why := b.p.list.waits
+		if strings.Contains(why, "the old voters have gone on") != (sid == voter) {
+			t.Errorf("without a leader, server %d waits because %q", sid, why)
+		}
+
+		b.step(Notified{
+			From: unlisted, Config: voters(0, lastServed...),
+			Note: proto.Notification{State: proto.Leading, Leader: unlisted, Zxid: last, ElectionEpoch: 1, PeerEpoch: 5, Version: 2},
+		})
+		why = b.p.list.waits
+		if !strings.Contains(why, "server 5 leads with the voters [1 2 5]") {
+			t.Errorf("beside a leader that its list lacks, server %d waits because %q", sid, why)
+		}
 	}
 }
