@@ -24,9 +24,11 @@ func (c *cluster) lineageID(sid int) string {
 }
 
 // shrinksBesideLeader returns five voters whose leader is not among the first three, and edits the list for later starts.
-func shrinksBesideLeader(t *testing.T) (c *cluster, edit func(sid int)) {
+func shrinksBesideLeader(t *testing.T, beforeStart ...func(*cluster)) (c *cluster, edit func(sid int)) {
 	c = newCluster(t, "ppppp", "")
-	c.slowDisks()
+	for _, prepare := range beforeStart {
+		prepare(c)
+	}
 	c.Start(3, 4, 5)
 	leader := c.Leader()
 	c.Start(1, 2)
@@ -64,10 +66,10 @@ func TestShorterListGetsReadyBesideItsLeader(t *testing.T) {
 	})
 }
 
-// While clients write, the reports of the positions are out of date, so servers 4 and 5 may win elections in turn.
+// Servers 4 and 5, which the new list lacks, may win elections in turn. No write is lost meanwhile.
 func TestShorterListGetsReadyDuringWrites(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c, edit := shrinksBesideLeader(t)
+		c, edit := shrinksBesideLeader(t, (*cluster).slowDisks)
 		load := c.startWriters(3)
 		edit(1)
 		c.has(1, "/before")
