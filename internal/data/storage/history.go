@@ -126,7 +126,8 @@ func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.
 			s.timeAfter(logs, b.Zxid, now).Sub(s.timeAfter(logs, a.Zxid, now)) < s.opt.History/4
 	}
 	for i := 1; i < len(chain)-1; {
-		if f := chain[i]; near(chain[i-1], f) && s.logsLeadTo(logs, f.Zxid) {
+		earlier, f := chain[i-1], chain[i]
+		if near(earlier, f) && s.logsContinue(logs, earlier.Zxid) && s.logsLeadTo(logs, f.Zxid) {
 			surplus, chain = append(surplus, f), slices.Delete(chain, i, i+1)
 		} else {
 			i++
@@ -167,6 +168,13 @@ func sizeOf(files []File) (bytes int64) {
 		bytes += f.Size
 	}
 	return bytes
+}
+
+// logsContinue reports whether a log has the transaction that follows z. If an operator has deleted
+// that log, the snapshot of z cannot replace a later snapshot, and the remaining logs would have no start.
+func (s *Store) logsContinue(logs []File, z proto.Zxid) bool {
+	t, ok := s.firstFrom(logs, z+1)
+	return ok && snapshotZxids(nil).mayFollow(z, t.Zxid)
 }
 
 // logsLeadTo reports whether a log has the transaction z. If none has, the snapshot of z came from

@@ -79,6 +79,27 @@ func TestHistoryReachesADay(t *testing.T) {
 	}
 }
 
+// Operators make room by deleting old logs. The logs that are left still need a snapshot before them.
+func TestHistoryOutlivesItsOldestLogs(t *testing.T) {
+	disk := &sizedDisk{size: 1 << 40, free: 1 << 39}
+	s, _ := hourly(t, disk, 6)
+	if snapshots, _ := trimmed(t, s, hour(6)); !slices.Equal(snapshots, []int{0, 4, 5, 6}) {
+		t.Fatalf("snapshots %v", snapshots)
+	}
+	logs, _, err := s.purgeable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := disk.Remove(logs[0].Path); err != nil {
+		t.Fatal(err)
+	}
+	writeSnapshot(t, s, 7)
+	writeSnapshot(t, s, 8)
+	if snapshots, _ := trimmed(t, s, hour(8)); !slices.Equal(snapshots, []int{0, 4, 6, 7, 8}) {
+		t.Errorf("without the oldest log: snapshots %v", snapshots)
+	}
+}
+
 func TestHistoryYieldsToRoom(t *testing.T) {
 	disk := &sizedDisk{size: 1 << 40, free: 1 << 39}
 	s, said := hourly(t, disk, 20)
