@@ -169,6 +169,9 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		s.oldWatch(cmd, a)
 	}
 	readsValue := cmd.value && (a.has('i') || a.has('f'))
+	if cmd.name == "set" && !readsValue {
+		takeTrailingVersion(a)
+	}
 	if readsValue && len(a.words) > 0 {
 		a.words = slices.Insert(a.words, 1, "") // the place of the value
 	}

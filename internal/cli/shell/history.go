@@ -93,6 +93,9 @@ func runRedo(ctx context.Context, s *shell, a *arguments) error {
 		return badf("No redoing redos")
 	}
 	s.history[current] = s.history[i]
+	if err := checkJSON(words[0], s.history[i]); err != nil {
+		return err
+	}
 	return s.execute(ctx, words)
 }
 

@@ -26,6 +26,11 @@ func TestAScriptStoresAWholeValueOrNothing(t *testing.T) {
 		{"UTF-16", testutil.UTF16("set /a '" + json + "'\nset /b x\n"), json, "x", "", 0},
 		{"apostrophes", "# don't 'quote\\\nset /a it's\nset /b \"it's\nhere\"", "it's", "it's\nhere", "", 0},
 		{"JSON", `set /a {"k":"v"}` + "\n" + `set /b {\"k\":\"\\\"}`, `{"k":"v"}`, `{"k":"\"}`, "", 0},
+		{"JSON that needs its backslashes", `set /a '{"k": "\\d \"x\""}'`, "old", "old", "set -f", 1},
+		{"the same unquoted", `create /a/c ["\\d"]` + "\nset /b y", "old", "y", "line 1: The value is not stored", 0},
+		{"the same by redo", `set /a ["\\d"]` + "\nredo 0", "old", "old", "set -f", 1},
+		{"JSON with doubled backslashes", `set /a '["\\\\d"]'` + "\n" + `set /b '["\\""]'`, `["\\d"]`, `["\""]`, "", 0},
+		{"a JSON string", `set /a '"\\d"'`, `"\d"`, "old", "", 0},
 		{"a final pair of backslashes", "set /a x\\\\\nset /b y", `x\`, "y", "", 0},
 		{"a lost backslash", `set /a x\ty`, "xty", "old", "line 1: as in zkCli, a backslash is dropped", 0},
 		{"never closed", "set /b 'x\ny'\n\nset /a '{\nset /b z\n", "old", "x\ny", "line 4: " + open, 1},
@@ -91,6 +96,18 @@ func TestFilesInUTF16(t *testing.T) {
 		_, stderr, status := paddock(t, "-server", addr, option, privateFile(t, testutil.UTF16("Client {};\n")), "ls", "/")
 		if status != exitUsage || !strings.Contains(stderr, "is in UTF-16") {
 			t.Errorf("%s: status %d and %q", option, status, stderr)
+		}
+	}
+}
+
+func TestSetWithATrailingVersion(t *testing.T) {
+	const value = `["\\d"]` // arguments have no escape characters
+	addr := serverWith(t, "create /a old")
+	succeed(t, addr, "set", "/a", value, "0")
+	for _, line := range []string{"set /a stale 0", "set /a two words", "set -v 1 /a x 1", "set /a x 1 1"} {
+		_, _, status := lines(t, line, "-server", addr)
+		if got := succeed(t, addr, "get", "--raw", "/a"); status != exitFailed || got != value {
+			t.Errorf("%s: status %d, and /a holds %q", line, status, got)
 		}
 	}
 }

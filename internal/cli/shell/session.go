@@ -104,8 +104,13 @@ func (s *shell) runText(ctx context.Context, text string, status int) int {
 			return exitFailed
 		}
 		s.remember(command)
-		s.warnOfSlips(command)
-		now := s.do(ctx, s.expand(words))
+		now := exitFailed
+		if err := checkJSON(words[0], command); err != nil {
+			s.printError(badf("%s%v", s.place(), err))
+		} else {
+			s.warnOfSlips(command)
+			now = s.do(ctx, s.expand(words))
+		}
 		s.printEvents(&eventBatch{})
 		if s.ended {
 			return status

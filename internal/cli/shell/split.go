@@ -3,6 +3,8 @@
 package shell
 
 import (
+	"bytes"
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,11 +28,32 @@ func splitLine(text string) []string {
 		return nil
 	}
 	for i, w := range words {
-		if w[0] == '"' || w[0] == '\'' {
-			words[i] = w[1 : len(w)-1]
-		}
+		words[i] = unquote(w)
 	}
 	return words
+}
+
+func unquote(w string) string {
+	if w[0] == '"' || w[0] == '\'' {
+		return w[1 : len(w)-1]
+	}
+	return w
+}
+
+// checkJSON rejects a line of the named command if splitLine would turn its value from a valid JSON object
+// or array into invalid JSON. Up to 3.9.3, zkCli stored such a value as typed.
+func checkJSON(name, line string) error {
+	if cmd := find(name); cmd == nil || !cmd.value || !strings.Contains(line, `\`) {
+		return nil
+	}
+	for _, w := range word.FindAllString(line, -1) {
+		typed := bytes.TrimSpace([]byte(unquote(w)))
+		if json.Valid(typed) && (typed[0] == '{' || typed[0] == '[') && !json.Valid(escaped.ReplaceAll(typed, []byte("$1"))) {
+			return badf("The value is not stored: backslashes are escape characters, and dropping them would make this JSON invalid. " +
+				"Double each backslash, or use `set -f FILE PATH`.")
+		}
+	}
+	return nil
 }
 
 // losesBackslashes reports whether splitLine drops a backslash outside the first path. In a path,

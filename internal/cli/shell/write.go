@@ -106,6 +106,14 @@ func (s *shell) warnOfChroot(err error) {
 	}
 }
 
+// takeTrailingVersion rewrites "set path data version", the form of zkCli 3.4, to use -v.
+func takeTrailingVersion(a *arguments) {
+	if _, err := strconv.ParseInt(a.word(2), 10, 32); err == nil && len(a.words) == 3 && !a.has('v') {
+		a.values['v'] = a.words[2]
+		a.words = a.words[:2]
+	}
+}
+
 func runSet(ctx context.Context, s *shell, a *arguments) error {
 	version, err := a.number('v', zk.AnyVersion)
 	if err != nil {
