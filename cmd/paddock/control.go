@@ -127,8 +127,14 @@ func modeCommand() *cobra.Command {
 			if secure {
 				err = errors.Join(cmd.Flags().Set("tls", "true"), load(&settings))
 			}
+			client := words.Client{TLS: settings.TLS(), Timeout: modeTime}
 			if err == nil {
-				srvr, err = words.Client{TLS: settings.TLS(), Timeout: modeTime}.Srvr(cmd.Context(), addr)
+				srvr, err = client.Srvr(cmd.Context(), addr)
+			}
+			if errors.Is(err, words.ErrNotServing) {
+				if reason, _ := client.Redy(cmd.Context(), addr); reason != "" { // Apache's server gives none
+					err = fmt.Errorf("%w: %s", err, reason)
+				}
 			}
 			// Status covers a closed port. Another cause, such as a certificate, needs a line.
 			if op, ok := errors.AsType[*net.OpError](err); err != nil && (!ok || op.Op != "dial") {

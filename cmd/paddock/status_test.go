@@ -4,7 +4,10 @@ package main
 
 import (
 	"net"
+	"os"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"paddock/internal/config/seclibs"
@@ -47,5 +50,22 @@ func TestStatusOfServers(t *testing.T) {
 		if code := cmd.ProcessState.ExitCode(); code != tt.code || !regexp.MustCompile("^"+tt.want+"$").Match(out) {
 			t.Errorf("%s: status %d and %q, want %d and %q", tt.name, code, out, tt.code, tt.want)
 		}
+	}
+}
+
+func TestServerStatusGivesTheReasonOnStandardError(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e.Start(1)
+	host, port, _ := net.SplitHostPort(e.Addr(1))
+	file := filepath.Join(t.TempDir(), "zoo.cfg")
+	must(t, os.WriteFile(file, []byte("dataDir=.\nclientPortAddress="+host+"\nclientPort="+port), 0o600))
+	var stderr strings.Builder
+	cmd := paddock("server", "status", file)
+	cmd.Stderr = &stderr
+	stdout, _ := cmd.Output()
+	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "not serving requests: ") ||
+		!strings.HasSuffix(string(stdout), "SSL: false.\nError contacting service. It is probably not running.\n") {
+		t.Errorf("%v, stdout %q, stderr %q", cmd.ProcessState, stdout, &stderr)
 	}
 }
