@@ -137,6 +137,7 @@ export const tests = {
     await tab.row('config').waitFor({ state: 'detached' });
     await keyboard.press('/');
     await keyboard.type('/app/features/gift-cards\n');
+    await tab.shows(tab.card('Results'), 'The znode /app/features/gift-cards exists');
     await tab.follow('Go to /app/features/gift-cards');
     await tab.shows(tab.card('Value'), 'off');
   },

@@ -2,8 +2,8 @@
 
 // The search of names and values. Its results take the outline's place.
 
-import { send } from '../api/client.js';
-import { describe, Failure } from '../api/failure.js';
+import { call, send } from '../api/client.js';
+import { describe, Failure, hasCode } from '../api/failure.js';
 import { lines } from '../api/streams.js';
 import { addressOf } from '../frame/address.js';
 import { fill, h } from '../lib/dom.js';
@@ -45,7 +45,8 @@ export function search(signal, outline) {
     if (results.hidden) subtree = selected;
     const running = next();
     const q = input.value;
-    const list = h('ul', {}, /^(\/[^/]+)+$/.test(q) && h('li', {}, h('a', { href: addressOf('tree', q), onclick: close }, `Go to ${q}`)));
+    const isPath = /^(\/[^/]+)+$/.test(q);
+    const list = h('ul', {}, isPath && h('li', {}, h('a', { href: addressOf('tree', q), onclick: close }, `Go to ${q}`)));
     const tally = h('span', { class: 'grow muted' }, 'Searching…');
     const stop = button('Stop', next);
     const ending = h('div', { role: 'status' });
@@ -66,6 +67,7 @@ export function search(signal, outline) {
         tally.textContent = `${plural(matches, 'match', 'matches')} in ${plural(last.visited, 'znode')} of ${query.path}${last.unreadable ? `, ${count(last.unreadable)} unreadable` : ''}`;
       }
       if (last.end === 'limit') fill(ending, notice('info', 'There may be more. Narrow the search to see them.'));
+      else if (isPath && await exists(q, running)) fill(ending, notice('info', `The znode ${q} exists.`));
       else if (matches === 0) fill(ending, empty('search', 'Nothing matches', `No znode that you may read has “${q}”.`));
     } catch (error) {
       if (last.visited === 0) fill(tally);
@@ -87,6 +89,20 @@ export function search(signal, outline) {
   }, { signal });
 
   return { elements: [form, results], at: (/** @type {string} */ path) => (selected = path) };
+}
+
+/**
+ * @param {string} path
+ * @param {AbortSignal} signal
+ */
+async function exists(path, signal) {
+  try {
+    await call('get', '/api/v1/znode', { query: { path }, signal });
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'NoNode', 'NoAuth', 'BadRequest')) return false;
+    throw error;
+  }
 }
 
 /** @param {NonNullable<Schemas['SearchLine']['match']>} match */
