@@ -19,6 +19,14 @@ const (
 	hintBackslash = " (a backslash escapes the next character; write / or two of them)"
 )
 
+// RequireClientAuthScheme is a key that many SASL guides set and that no version of Apache's server reads.
+// HintClientAuth ends every warning about it.
+const (
+	RequireClientAuthScheme = "requireClientAuthScheme"
+	HintClientAuth          = "; Apache ZooKeeper ignores it too, and it does NOT keep unauthenticated clients out: " +
+		"for that, set sessionRequireClientSASLAuth=true"
+)
+
 var (
 	unexpanded = regexp.MustCompile(`\$\{?[A-Za-z_]|%[A-Za-z_]\w*%`)
 	noSlash    = regexp.MustCompile(`^[A-Za-z]:[^/\\]`) // C:\zk as the format reads it

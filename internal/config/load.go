@@ -200,6 +200,8 @@ func (l *loader) collectProperties() (unread []jvmProperty) {
 			l.pick(s)
 		case r != nil && r.spell == prefixed:
 			l.warn("%s: -D%s has no effect; write -Dzookeeper.%s", p.origin, p.name, p.name)
+		case p.name == RequireClientAuthScheme:
+			l.warn("%s: -D%s is accepted without effect%s", p.origin, p.name, HintClientAuth)
 		case hintFileOnly(p.name) != "":
 			l.warn("%s: -D%s has no effect%s", p.origin, nameOnly(p.name), hintFileOnly(p.name))
 		case suggest(p.name) != "":
@@ -245,6 +247,9 @@ func (l *loader) collectFlags() {
 }
 
 func didYouMean(key string) string {
+	if key == RequireClientAuthScheme {
+		return HintClientAuth
+	}
 	if best := suggest(key); best != "" {
 		return "; did you mean " + best + "?"
 	}

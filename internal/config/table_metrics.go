@@ -25,7 +25,12 @@ type Metrics struct {
 
 // Prometheus reports whether the metrics are exported for Prometheus.
 func (m *Metrics) Prometheus() bool {
-	return strings.HasSuffix(m.Class, "PrometheusMetricsProvider") || m.JMX != "" && m.JMX != "off"
+	return m.PrometheusProvider() || m.JMX != "" && m.JMX != "off"
+}
+
+// PrometheusProvider reports whether Apache's Prometheus provider is configured, which adds labelled names to mntr.
+func (m *Metrics) PrometheusProvider() bool {
+	return strings.HasSuffix(m.Class, "PrometheusMetricsProvider")
 }
 
 // TLS returns the settings of the HTTPS port.

@@ -19,6 +19,7 @@ var irregular = map[string]string{
 	"SSL_QUORUM_OCPS":     "ssl.quorum.ocsp",
 	"AUTH_PROVIDER_SASL":  "authProvider.sasl",
 	"AUTH_PROVIDER_X509":  "authProvider.x509",
+	"SERVER_CNXN_FACTORY": "serverCnxnFactory",
 	"LOG4J_ROOT_LOGLEVEL": "log.level",
 }
 

@@ -112,7 +112,7 @@ func TestVariablesAreNotDropped(t *testing.T) {
 		"ZOO_ENABLE_KERBEROS=yes":                        "refused: ZOO_ENABLE_KERBEROS is not supported",
 		"ZOO_ENABLE_ATUH=yes":                            "refused: ZOO_ENABLE_ATUH is not supported",
 		"ZOO_SERVER_PASSWORD=hush":                       "did you mean ZOO_SERVER_PASSWORDS?",
-		"ZOO_CFG_requireClientAuthScheme=sasl":           "refused: ZOO_CFG_requireClientAuthScheme",
+		"ZOO_CFG_requireClientAuthScheme=sasl":           "warned: ZOO_CFG_requireClientAuthScheme",
 		"ZOOKEEPER_SSL_CONTEXT_SUPPLIER_CLASS=x":         "refused: ZOOKEEPER_SSL_CONTEXT_SUPPLIER_CLASS",
 		"ZOO_ENABLE_AUTH=on":                             `refused: ZOO_ENABLE_AUTH="on": want yes or no`,
 		"ZOO_ENABLE_AUTH=yes":                            "refused: ZOO_ENABLE_AUTH needs",

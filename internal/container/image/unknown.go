@@ -27,8 +27,7 @@ var (
 	options = regexp.MustCompile(`^(SERVER|ZK|JVM|JAVA)\w*(FLAGS|OPTS|OPTIONS|ARGS)$`)
 )
 
-// Many guides have folkKey. No version of Apache's server reads it.
-const folkKey, loginKey = "requireClientAuthScheme", "sessionRequireClientSASLAuth"
+const folkKey, loginKey = config.RequireClientAuthScheme, "sessionRequireClientSASLAuth"
 
 // meantKey returns the key that a name stands for, or "".
 func meantKey(name string) string {
@@ -64,6 +63,10 @@ func (s *Setup) checkUnknown() {
 	known := slices.DeleteFunc(slices.Sorted(maps.Keys(s.known)), func(name string) bool { return !s.known[name] })
 	for _, name := range slices.Sorted(maps.Keys(s.vars)) {
 		if !s.unknown(name) {
+			continue
+		}
+		if name == "ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME" || name == "ZOO_CFG_"+folkKey {
+			s.Warnings = append(s.Warnings, name+" has no effect"+config.HintClientAuth)
 			continue
 		}
 		_, rest, _ := strings.Cut(name, "_")
@@ -138,6 +141,10 @@ func (s *Setup) checkKeys(cfg *config.Config) error {
 		case isSet && (name == "zookeeper."+key || same(key, given.Value, value)):
 		case !isSet && config.IsDefault(key, value):
 		case key == folkKey && cfg.Given[loginKey].Value+cfg.Given["enforce.auth.enabled"].Value != "":
+		case strings.TrimPrefix(name, "zookeeper.") == folkKey:
+			if _, warned := cfg.Properties[name]; !warned {
+				s.Warnings = append(s.Warnings, all[name].variable+" has no effect"+config.HintClientAuth)
+			}
 		default:
 			problems = append(problems, fmt.Errorf("%s has no effect as it is written, and the server might be open without it: remove it; %s",
 				all[name].variable, advice(key, "ZOO_CFG_EXTRA or zoo.cfg")))

@@ -38,9 +38,9 @@ func TestNearMissesOfSecurity(t *testing.T) {
 		"ZOO_CFG_admin_enableServr=false":               "the key admin.enableServer,",
 		"ZOO_ADMIN_OPERATORS=ip:192.0.2.1":              "the key admin.operators,",
 		"ZOO_ENABLE_ADMINSERVER=no":                     "did you mean ZOO_ENABLE_ADMIN_SERVER?",
-		"ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME=sasl":     "set " + right,
-		extra + "requireClientAuthScheme=sasl":          "set " + right,
-		"KAFKA_OPTS=-DrequireClientAuthScheme=sasl":     "set " + right,
+		"ZOOKEEPER_REQUIRE_CLIENT_AUTH_SHEME=sasl":      "set " + right,
+		extra + "requireClientAuthSheme=sasl":           "set " + right,
+		"KAFKA_OPTS=-DrequireClientAuthSheme=sasl":      "set " + right,
 		"ZOO_ALLOW_ANONYMOUS_LOGIN=no":                  "set " + right,
 		"ZOO_SKIP_ACL=false":                            "the key skipACL,",
 		"ZOO_DISABLE_AUTH=0":                            "ZOO_DISABLE_AUTH is not supported",
@@ -76,6 +76,22 @@ func TestNearMissInAMountedFile(t *testing.T) {
 	for range 2 { // the file stays
 		if _, _, err := load(t, []string{"ZOO_CONF_DIR=" + filepath.Dir(file)}); !strings.Contains(fmt.Sprint(err), "the key enforce.auth.enabled,") {
 			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestRequireClientAuthSchemeOnlyWarns(t *testing.T) {
+	for _, prefix := range []string{"ZOO_CFG_EXTRA=", "ZOO_CFG_", "KAFKA_OPTS=-D", "JVMFLAGS=-Dzookeeper.", "EXTRA_ARGS=-D", ""} {
+		env := prefix + "requireClientAuthScheme=sasl"
+		if prefix == "" {
+			env = "ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME=sasl"
+		}
+		s, cfg, err := load(t, []string{env})
+		if err != nil {
+			t.Fatalf("%s: %v", env, err)
+		}
+		if warnings := fmt.Sprint(s.Warnings, cfg.Warnings); strings.Count(warnings, "does NOT keep unauthenticated clients out") != 1 {
+			t.Errorf("%s: warnings %s", env, warnings)
 		}
 	}
 }

@@ -123,7 +123,7 @@ func (a *Admin) lines(rows []Metric) (out metrics) {
 	for _, m := range rows {
 		for _, s := range m.Samples {
 			out = append(out, m.plainLines(&s)...)
-			if a.src.Config.Metrics.Prometheus() {
+			if a.src.Config.Metrics.PrometheusProvider() {
 				out = append(out, m.labelledLines(&s)...)
 			}
 		}

@@ -58,6 +58,22 @@ func TestJMXNames(t *testing.T) {
 	})
 }
 
+// Telegraf drops the whole response at the first labelled name.
+func TestOnlyTheProviderClassAddsLabelsToMntr(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		for _, withClass := range []bool{false, true} {
+			opt := options(keys{"metricsProvider.jmxNames": "on"})
+			if !withClass {
+				delete(opt.Settings, "metricsProvider.className")
+			}
+			mntr := string(servertest.Start(t, opt).Local().Admin().FourLetter("mntr"))
+			if !strings.Contains(mntr, "zk_znode_count") || strings.Contains(mntr, "{") != withClass {
+				t.Errorf("with the class: %t; mntr:\n%s", withClass, mntr)
+			}
+		}
+	})
+}
+
 func TestHintForTheAgent(t *testing.T) {
 	for _, variable := range []string{"SERVER_JVMFLAGS", "KAFKA_OPTS"} {
 		for spelling, hinted := range map[string]bool{"off": true, "on": false} {
