@@ -12,6 +12,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
+	"paddock/internal/sys/vfs"
 )
 
 // auditQueue is the number of bytes that may wait for the audit log's reader: about 200,000 events.
@@ -70,7 +71,7 @@ func (o *serverLogs) openFile(r logging.Rotation, format logging.Format, other *
 
 // clientLog returns the client log, or nil if it is off. The server does not depend on it, and
 // must be the one that creates dataDir.
-func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
+func (o *serverLogs) clientLog(cfg *config.Config, guard *vfs.DirGuard) *audit.ClientLog {
 	if !cfg.ClientLog {
 		return nil
 	}
@@ -78,7 +79,7 @@ func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
 		o.log.Warn("the client log cannot be written: paddock history will not name users", "err", err)
 	}
 	queue := func(file io.Writer) *logging.Writer {
-		w := logging.NewWriter(file)
+		w := logging.NewWriter(guardedWriter{file, guard})
 		w.SetFormat(logging.JSON)
 		w.SetLimit(clientQueue)
 		o.files = append(o.files, w)
@@ -86,6 +87,19 @@ func (o *serverLogs) clientLog(cfg *config.Config) *audit.ClientLog {
 	}
 	main, busy := audit.ClientFiles(cfg.DataDir)
 	return audit.NewClientLog(queue(logging.NewLazyFile(main, warn)), queue(pacedWriter{logging.NewLazyFile(busy, warn)}))
+}
+
+// A guardedWriter keeps a log file, which is reopened for each write, out of a replaced data directory.
+type guardedWriter struct {
+	io.Writer
+	guard *vfs.DirGuard
+}
+
+func (w guardedWriter) Write(p []byte) (int, error) {
+	if err := w.guard.Check(); err != nil {
+		return 0, err
+	}
+	return w.Writer.Write(p)
 }
 
 // A pacedWriter pauses after each write. Lines then gather in the queue before it, and share the

@@ -23,6 +23,7 @@ import (
 	"paddock/internal/server"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/procs"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/web/exporter"
 )
 
@@ -124,7 +125,8 @@ func (p *serverProcess) start(ctx context.Context, opt server.Options) error {
 	go memlimit.Follow(ctx)
 	opt.Logger = p.log
 	opt.Audit = p.logs.audit
-	opt.ClientLog = p.logs.clientLog(p.cfg)
+	opt.DirGuard = new(vfs.DirGuard)
+	opt.ClientLog = p.logs.clientLog(p.cfg, opt.DirGuard)
 	opt.Security = seclibs.Libraries{}
 	opt.Memory, opt.MemoryHigh = memlimit.Physical, memlimit.High
 	s, err := startUnlessStopped(ctx, p.cfg, opt)

@@ -13,6 +13,35 @@ import (
 	"paddock/internal/sys/dirlock"
 )
 
+// claimDirs pins and locks the data directories until s.unlock is called.
+func (s *Server) claimDirs() error {
+	s.unlock = s.dirGuard.Close
+	stop := func(err error) { go s.failOnceStarted(err) }
+	err := s.dirGuard.Pin(stop, datadir.Files(s.cfg.DataDir), s.store.LogDir())
+	if err != nil {
+		s.unlock()
+		return err
+	}
+	return s.lockDirs(dirlock.Lock)
+}
+
+// failOnceStarted stops the server. A failed snapshot or purge would not do that by itself.
+func (s *Server) failOnceStarted(err error) {
+	<-s.wired
+	started := s.admin != nil
+	if started && !s.stopping.Load() && s.failure() == nil {
+		s.fail(err)
+	}
+}
+
+// reportReplacedDir tells the operator at shutdown that the next start will load other data.
+func (s *Server) reportReplacedDir() {
+	err := s.dirGuard.Check()
+	if err != nil && s.failure() == nil {
+		s.log.Error("the data directory was replaced while the server ran", "err", err)
+	}
+}
+
 // lockDirs locks the data directories until s.unlock is called. Outside tests, lock is
 // dirlock.Lock.
 func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) error {
@@ -34,6 +63,9 @@ func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) erro
 
 // postNote tells the tools that get only the data directory where the logs and the server are.
 func (s *Server) postNote() {
+	if s.dirGuard.Check() != nil { // a mount during the load; the guard stops the server
+		return
+	}
 	text := func(addr net.Addr) string {
 		if tcp, ok := addr.(*net.TCPAddr); !ok {
 			return ""

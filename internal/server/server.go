@@ -27,7 +27,6 @@ import (
 	"paddock/internal/server/ensemble"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/buildinfo"
-	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/hostnames"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
@@ -40,6 +39,9 @@ type Options struct {
 	FS     vfs.FS       // nil: the operating system's
 
 	ClientLog *audit.ClientLog // nil: none
+
+	// DirGuard is shared with a caller that also writes to the data directory. The server pins and closes it. It may be nil.
+	DirGuard *vfs.DirGuard
 
 	// Security is security.Libraries. If it is nil, New refuses the settings that need it.
 	Security credentials.Security
@@ -108,6 +110,7 @@ type Server struct {
 	admin       *admin.Admin
 	memory      *memoryMonitor
 	meters      meter.Set
+	dirGuard    *vfs.DirGuard
 	unlock      func()
 	closed      sync.Once
 	err         error
@@ -163,9 +166,10 @@ func (s *Server) start(opt Options) (err error) {
 	}
 	pipeOptions.MemoryShort = s.memory.alarm
 	pipeOptions.SASL = s.credentials.SASL
+	s.dirGuard = cmp.Or(opt.DirGuard, new(vfs.DirGuard))
 	own := opt.FS == nil // a test's file system needs no lock
 	if own {
-		opt.FS = vfs.OS
+		opt.FS = s.dirGuard.Wrap(vfs.OS)
 	}
 	opt.FS = vfs.WithoutDirSync(opt.FS, func(dir string, err error) {
 		log.Warn("the file system cannot sync a directory: if the power fails, a file that was created just before may be missing, with the writes in it", "dir", dir, "err", err)
@@ -177,7 +181,7 @@ func (s *Server) start(opt Options) (err error) {
 		return err
 	}
 	if s.unlock = func() {}; own {
-		if err := s.lockDirs(dirlock.Lock); err != nil {
+		if err := s.claimDirs(); err != nil {
 			return err
 		}
 	}
@@ -235,7 +239,7 @@ func (s *Server) startSingle(opt Options) error {
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
 	if s.cfg.Ensemble.DesiredMembers != nil { // members that are still on the volume are stale
-		if err := datadir.ForgetMembers(vfs.OS, s.cfg.DataDir); err != nil {
+		if err := datadir.ForgetMembers(s.dirGuard.Wrap(vfs.OS), s.cfg.DataDir); err != nil {
 			return err
 		}
 	}
@@ -342,6 +346,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.ports.release()
 		s.memory.close()
 		s.tree.Close()
+		s.reportReplacedDir()
 		s.unlock()
 	})
 	return s.err

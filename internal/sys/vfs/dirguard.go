@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vfs
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime"
+	"sync/atomic"
+)
+
+// ErrDirReplaced means that a path no longer leads to the directory that was pinned.
+var ErrDirReplaced = errors.New("is no longer the directory that this server loaded")
+
+// A DirGuard detects that a directory was replaced while in use, typically by a late mount.
+// The zero value guards nothing. After Pin, it is safe for concurrent use.
+type DirGuard struct {
+	dirs       []pinnedDir
+	onReplaced func(error)
+	failure    atomic.Pointer[error]
+}
+
+// A pinnedDir stays open, because overlayfs, SMB and FUSE may renumber an inode that nobody holds.
+type pinnedDir struct {
+	handle  *os.File
+	initial fs.FileInfo
+}
+
+// Pin starts guarding dirs. The first Check that fails calls onReplaced, which must not block.
+func (g *DirGuard) Pin(onReplaced func(error), dirs ...string) error {
+	if runtime.GOOS == "windows" { // it mounts volumes only on empty directories
+		return nil
+	}
+	g.onReplaced = onReplaced
+	for _, dir := range dirs {
+		handle, err := os.Open(dir)
+		if err != nil {
+			return err
+		}
+		info, err := handle.Stat()
+		if err != nil {
+			handle.Close()
+			return err
+		}
+		g.dirs = append(g.dirs, pinnedDir{handle, info})
+	}
+	return nil
+}
+
+// Close releases the directories. Check keeps working.
+func (g *DirGuard) Close() {
+	for _, dir := range g.dirs {
+		dir.handle.Close()
+	}
+}
+
+// Check returns ErrDirReplaced if any pinned directory was replaced. The failure is permanent.
+func (g *DirGuard) Check() error {
+	if err := g.failure.Load(); err != nil {
+		return *err
+	}
+	for _, dir := range g.dirs {
+		if !dir.replaced() {
+			continue
+		}
+		err := fmt.Errorf("%s %w: a disk was mounted over it, or it was moved or deleted. "+
+			"After a mount, the server's recent writes lie beneath the mount; unmount the disk to reach them",
+			dir.handle.Name(), ErrDirReplaced)
+		first := g.failure.CompareAndSwap(nil, &err)
+		if first {
+			g.onReplaced(err)
+		}
+		return err
+	}
+	return nil
+}
+
+func (d pinnedDir) replaced() bool {
+	current, err := os.Stat(d.handle.Name())
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist) // an I/O error or an NFS timeout proves nothing
+	}
+	pinned, err := d.handle.Stat() // an overlayfs copy-up may have changed its identity
+	if err != nil {
+		pinned = d.initial
+	}
+	return !os.SameFile(pinned, current)
+}
+
+// Wrap returns f with a Check before each call that modifies a file by name. Open files need
+// no check, since they stay in the original directory.
+func (g *DirGuard) Wrap(f FS) FS { return guardedFS{f, g} }
+
+type guardedFS struct {
+	FS
+	guard *DirGuard
+}
+
+func (f guardedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
+	if flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) != 0 {
+		if err := f.guard.Check(); err != nil {
+			return nil, err
+		}
+	}
+	return f.FS.OpenFile(name, flag, perm)
+}
+
+func (f guardedFS) Rename(oldName, newName string) error {
+	if err := f.guard.Check(); err != nil {
+		return err
+	}
+	return f.FS.Rename(oldName, newName)
+}
+
+func (f guardedFS) Link(oldName, newName string) error {
+	if err := f.guard.Check(); err != nil {
+		return err
+	}
+	return f.FS.Link(oldName, newName)
+}
+
+func (f guardedFS) Remove(name string) error {
+	if err := f.guard.Check(); err != nil {
+		return err
+	}
+	return f.FS.Remove(name)
+}
+
+func (f guardedFS) MkdirAll(name string, perm fs.FileMode) error {
+	if err := f.guard.Check(); err != nil {
+		return err
+	}
+	return f.FS.MkdirAll(name, perm)
+}
