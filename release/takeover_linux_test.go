@@ -441,3 +441,27 @@ func TestAptKeepsWhatPaddockUses(t *testing.T) {
 	r.shell(t, "rm /var/lib/paddock/myid; echo 1 >/var/lib/paddock/myid; apt-get --yes purge zookeeper")
 	r.shell(t, "apt-get --yes remove paddock; apt-get --yes install /tmp/zookeeper.deb")
 }
+
+// The stage vm shows that systemd waits. This test covers the paths.
+func TestDataMountsAreRequired(t *testing.T) {
+	r := freshDebian(t)
+	const dropIns = "/etc/systemd/system/paddock.service.d/"
+	check := func() {
+		t.Helper()
+		contains(t, r.shell(t, "SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no paddock.service 2>/dev/null"),
+			"RequiresMountsFor: /srv/link/version-2 ", "RequiresMountsFor: /srv/disk/version-2 ",
+			"RequiresMountsFor: /srv/100% logs/version-2 ", "User: daemon")
+	}
+	write(t, r.dir+oldUnit, "[Service]\nUser=daemon\nExecStart=/bin/true\n")
+	r.install(t, "deb")
+	write(t, r.dir+"/srv/disk/version-2/snapshot.0", "")
+	write(t, r.dir+"/srv/100% logs/version-2/log.1", "")
+	write(t, r.dir+"/srv/zoo.cfg", "dataDir=/srv/link\ndataLogDir=/srv/100% logs\n")
+	write(t, r.dir+"/etc/default/paddock", "PADDOCK_CONFIG=/srv/zoo.cfg\n")
+	r.shell(t, "ln -s disk /srv/link; chown -R daemon /srv; "+switchUnit)
+	check()
+
+	must(t, os.Remove(r.dir+dropIns+"20-data-mounts.conf")) // 0.2.0 wrote none
+	r.install(t, "deb")
+	check()
+}

@@ -226,6 +226,24 @@ paths_in() {
 # data_dirs FILE prints dataDir, and then dataLogDir if there is one.
 data_dirs() { for key in dataDir dataLogDir; do paths_in "$1" $key | tail -n 1; done; }
 
+# require_mounts writes the drop-in that makes paddock.service wait for its data disks. systemd waits for the mounts at
+# and above a path, but follows no symbolic link.
+require_mounts() {
+	mounts=$units/paddock.service.d/20-data-mounts.conf
+	data=$(data_dirs "$(config)")
+	if [ -z "$data" ] && [ -e "$mounts" ]; then return; fi # the configuration may be on an unmounted disk
+	mkdir -p "${mounts%/*}"
+	{
+		echo "# Generated from $(config) by each package upgrade. Add other paths with: systemctl edit paddock"
+		echo '[Unit]'
+		printf '%s\n' "${data:-/var/lib/paddock}" | while read -r dir; do
+			realpath -ms "$dir" "$dir/version-2" || :
+			realpath -m "$dir" "$dir/version-2" || :
+		done | sort -u | sed "s/%/%%/g; /[ ']/s/.*/\"&\"/; s/^/RequiresMountsFor=/"
+	} >"$mounts.new"
+	mv "$mounts.new" "$mounts"
+}
+
 # rivals FILE UNIT... prints the configurations and data, other than FILE's, that may be the old server's.
 rivals() {
 	cfg=$1

@@ -94,6 +94,7 @@ elif found=$(traces) && [ -n "$found" ]; then
 else
 	install -D -m 644 /usr/share/paddock/zoo.cfg /etc/zookeeper/zoo.cfg
 fi
+require_mounts
 
 # A plain start would stop the old server, and so would a boot after "systemctl enable". That must not happen if paddock
 # cannot take its place, or if others would stop too.

@@ -17,3 +17,5 @@ fi
 if command -v systemctl >/dev/null; then
 	systemctl disable paddock.service || true
 fi
+rm -f /etc/systemd/system/paddock.service.d/20-data-mounts.conf
+rmdir /etc/systemd/system/paddock.service.d 2>/dev/null || true # other drop-ins stay
