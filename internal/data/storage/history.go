@@ -111,9 +111,7 @@ func (s *Store) Trim(now time.Time) (removed []string, err error) {
 // that history does not need. cut says that room has set the limit.
 func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.Time) (oldest proto.Zxid, surplus []File, cut bool) {
 	chain := slices.DeleteFunc(slices.Clone(snapshots), func(f File) bool { return !f.Usable || f.Zxid > needed })
-	for len(chain) > 1 && now.Sub(s.timeAfter(logs, chain[1].Zxid, now)) >= s.opt.History {
-		chain = chain[1:]
-	}
+	chain = s.dropExpired(logs, chain, now)
 	// between returns the bytes of the logs that a snapshot at from needs, and one at to does not.
 	between := func(from, to proto.Zxid) int64 {
 		a, b := Plan{Logs: logs}.From(from), Plan{Logs: logs}.From(to)
@@ -123,7 +121,7 @@ func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.
 	// A small disk gets shorter strides, or it would have to give up most of its history at once.
 	near := func(a, b File) bool {
 		return between(a.Zxid, b.Zxid) < max(min(stride, logRoom/8), logsPerSnapshot*b.Size) &&
-			s.timeAfter(logs, b.Zxid, now).Sub(s.timeAfter(logs, a.Zxid, now)) < s.opt.History/4
+			s.timeAfter(logs, b.Zxid, now).Sub(s.timeAfter(logs, a.Zxid, now)).Abs() < s.opt.History/4
 	}
 	for i := 1; i < len(chain)-1; {
 		earlier, f := chain[i-1], chain[i]
@@ -143,6 +141,21 @@ func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.
 		}
 	}
 	return chain[0].Zxid, surplus, cut
+}
+
+// dropExpired returns the snapshots from the last one that is older than Options.History. The age of a
+// future-dated snapshot is unknown, so the later ones decide.
+func (s *Store) dropExpired(logs, snapshots []File, now time.Time) []File {
+	first := 0
+	for i := 1; i < len(snapshots); i++ {
+		age := now.Sub(s.timeAfter(logs, snapshots[i].Zxid, now))
+		if age >= s.opt.History {
+			first = i
+		} else if age >= 0 {
+			break
+		}
+	}
+	return snapshots[first:]
 }
 
 // historyRoom returns how much history may take in each directory, where it now takes so much:

@@ -30,6 +30,10 @@ func hour(h int) time.Time { return midnight.Add(time.Duration(h) * time.Hour) }
 // hourly returns a store with one log of about 10 kB and one snapshot for each hour. The zxid is
 // the hour. The snapshots of restored have no log.
 func hourly(t *testing.T, disk *sizedDisk, hours int, restored ...int) (*Store, *strings.Builder) {
+	return hourlyByClock(t, disk, hour, hours, restored...)
+}
+
+func hourlyByClock(t *testing.T, disk *sizedDisk, clock func(int) time.Time, hours int, restored ...int) (*Store, *strings.Builder) {
 	disk.FS = vfs.NewMem()
 	o, said := testOptions(disk), new(strings.Builder)
 	o.History, o.Logger = 24*time.Hour, slog.New(slog.NewTextHandler(said, nil))
@@ -37,7 +41,7 @@ func hourly(t *testing.T, disk *sizedDisk, hours int, restored ...int) (*Store, 
 	for h := 1; h <= hours; h++ {
 		if z := proto.Zxid(h); !slices.Contains(restored, h) {
 			var b Batch
-			b.Add(&proto.Txn{Zxid: z, Time: hour(h).UnixMilli(), Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/", Data: make([]byte, 10_000)}})
+			b.Add(&proto.Txn{Zxid: z, Time: clock(h).UnixMilli(), Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/", Data: make([]byte, 10_000)}})
 			if err := s.Log().AppendSync(&b); err != nil {
 				t.Fatal(err)
 			}
@@ -76,6 +80,24 @@ func TestHistoryReachesADay(t *testing.T) {
 	}
 	if snapshots, first = trimmed(t, s, hour(70)); !slices.Equal(snapshots, []int{38, 39, 40}) || first != 38 || said.Len() > 0 {
 		t.Errorf("at hour 70: snapshots %v, logs from %d; %s", snapshots, first, said)
+	}
+}
+
+func TestRetentionWithOneFutureDate(t *testing.T) {
+	for wrong, want := range map[int][]int{
+		5:  {15, 21, 27, 33, 38, 39, 40},
+		22: {15, 21, 22, 28, 34, 38, 39, 40},
+	} {
+		clock := func(h int) time.Time {
+			if h == wrong {
+				return hour(h).AddDate(1, 0, 0)
+			}
+			return hour(h)
+		}
+		s, _ := hourlyByClock(t, &sizedDisk{size: 1 << 40, free: 1 << 39}, clock, 40)
+		if got, _ := trimmed(t, s, hour(40)); !slices.Equal(got, want) {
+			t.Errorf("wrong clock at hour %d: snapshots %v, want %v", wrong, got, want)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ package chains
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -139,7 +140,7 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	if err != nil {
 		return nil, err
 	}
-	if len(expired) > 0 && !all[i].beginsBy(since) {
+	if len(expired) > 0 && !s.beginsBy(ctx, all[i], since) {
 		s.warnOfExpiry(expired[len(expired)-1])
 	}
 	files, err := s.open(ctx, all[i])
@@ -182,7 +183,7 @@ func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment
 		next = c
 		if err := c.load(ctx); isDamage(err) {
 			continue
-		} else if err != nil || c.endsBefore(m) {
+		} else if err != nil || s.endsBefore(ctx, c, m) {
 			return nil, err
 		}
 		files, err := s.open(ctx, c)
@@ -215,6 +216,7 @@ func (s *Source) open(ctx context.Context, c *chain) (*past.Files, error) {
 // choose returns the index of a loaded chain.
 func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Moment) (int, error) {
 	found := len(all) - 1
+	var passed manifest.Zxid // a newer chain shows that this transaction happened before until
 	for i, c := range slices.Backward(all) {
 		if until.IsLatest() {
 			break
@@ -225,10 +227,17 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 		} else if err != nil {
 			return 0, err
 		}
-		if c.endsBefore(until) {
+		if passed != 0 && c.Last <= passed { // whatever its dates say
 			continue
 		}
-		if found = i; c.beginsBy(since) {
+		if s.endsBefore(ctx, c, until) {
+			if s.beginsBy(ctx, c, until) {
+				passed = c.Last
+			}
+			continue
+		}
+		found = i
+		if s.beginsBy(ctx, c, since) {
 			break
 		}
 	}
@@ -238,7 +247,7 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 		return 0, fmt.Errorf("%w (%s)", err, c.nameEarlier(all[found-1]))
 	case err != nil:
 		return 0, err
-	case found > 0 && since != until && !c.beginsBy(since):
+	case found > 0 && since != until && !s.beginsBy(ctx, c, since):
 		s.warnf("no chain reaches from %s to %s: earlier moments are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
 	case found < len(all)-1:
 		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
@@ -246,12 +255,33 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	return found, nil
 }
 
-func (c *chain) endsBefore(m past.Moment) bool {
+// endsBefore goes by the time of the last run, or by the logs if that time is wrong.
+func (s *Source) endsBefore(ctx context.Context, c *chain, m past.Moment) bool {
+	if m.Incomparable(c.Time) {
+		at, err := s.resolve(ctx, c, m)
+		return err == nil && at.Zxid >= proto.Zxid(c.Last)
+	}
 	return m.Includes(past.Point{Zxid: proto.Zxid(c.Last) + 1, Time: c.Time.Add(time.Millisecond)})
 }
 
-func (c *chain) beginsBy(m past.Moment) bool {
+// beginsBy goes by the time of the first snapshot, or by the logs if that time is wrong.
+func (s *Source) beginsBy(ctx context.Context, c *chain, m past.Moment) bool {
+	if m.Incomparable(c.Files[0].Time) {
+		at, err := s.resolve(ctx, c, m)
+		if err != nil {
+			return !errors.Is(err, past.ErrNotCovered) // reading c reports any other error
+		}
+		return at.Zxid >= proto.Zxid(c.Files[0].Last)
+	}
 	return m.Includes(past.Point{Zxid: proto.Zxid(c.Files[0].Last), Time: c.Files[0].Time})
+}
+
+func (s *Source) resolve(ctx context.Context, c *chain, m past.Moment) (past.Point, error) {
+	files, err := s.open(ctx, c)
+	if err != nil {
+		return past.Point{}, err
+	}
+	return files.Resolve(ctx, m)
 }
 
 func (s *Source) warnf(format string, args ...any) {

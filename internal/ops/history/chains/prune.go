@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/history/backup"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
 )
 
@@ -162,12 +163,13 @@ func (h *history) expired(ctx context.Context, own *line, limit time.Time) (old 
 		} else if err != nil {
 			return nil, err
 		}
-		for _, c := range earlier {
+		for _, c := range slices.Backward(earlier) {
 			if err := c.load(ctx); err != nil && !isDamage(err) {
 				return nil, err
 			}
-			if c.ended().Before(limit) {
-				old = append(old, c)
+			// The age of a future-dated chain is unknown, so it expires together with a later chain.
+			if c.ended().Before(limit) || past.InFuture(c.ended()) && len(old) > 0 {
+				old = slices.Insert(old, 0, c)
 			}
 		}
 		break

@@ -120,6 +120,18 @@ func (m Moment) Includes(p Point) bool {
 	return order < 0 || order == 0 && !m.before
 }
 
+// maxSkew is how far another host's clock may be ahead before its timestamps count as wrong.
+const maxSkew = time.Minute
+
+// InFuture reports whether t cannot have happened yet, so a wrong clock has recorded it.
+func InFuture(t time.Time) bool { return time.Until(t) > maxSkew }
+
+// Incomparable reports whether m is a past time and t is from a wrong clock. What t dates may
+// then have happened on either side of m.
+func (m Moment) Incomparable(t time.Time) bool {
+	return m.kind == byTime && InFuture(t) && !InFuture(m.time)
+}
+
 // IsAfter reports whether a transaction that follows p can have happened at m.
 func (m Moment) IsAfter(p Point) bool { return m.order(p) < 0 }
 

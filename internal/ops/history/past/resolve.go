@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"paddock/proto"
 )
 
 // ErrNotCovered means that the files lack a moment. The error's text says what they have.
@@ -38,6 +40,9 @@ func (f *Files) CheckBegun(ctx context.Context, m Moment) error {
 			return nil
 		}
 		first = s
+		if !s.gap && m.Incomparable(s.to.Time) {
+			return nil
+		}
 		return errStop
 	})
 	switch {
@@ -57,26 +62,62 @@ func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 	if err := l.checkLookalike(m); err != nil {
 		return at, false, err
 	}
-	var next *step // the first that m does not include
-	err = l.walk(m, func(s step) error {
-		switch included := m.Includes(s.to); {
-		case included && next != nil && s.to.logged:
-			return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", m, next.to, s.to)
-		case included && next == nil:
-			at = s.to
-		case next == nil:
-			next = new(s)
-		}
-		if next != nil && m.kind == byZxid {
-			return errStop
-		}
-		return nil
-	})
+	r := resolver{listing: l, moment: m}
+	err = l.walk(m, r.step)
+	at, next := r.at, r.next
 	damaged := IsDamage(err)
 	if reached := next != nil || m == AtZxid(at.Zxid); err != nil && !(damaged && reached) {
 		return at, false, l.withRanges(err)
 	}
+	if r.misdated != nil && !next.gap && m.order(at) != 0 {
+		return at, false, fmt.Errorf("%s is ambiguous, because the changes after %s up to %s are dated in the future: name a zxid",
+			m, at, r.misdated)
+	}
 	return at, next == nil && !damaged, l.check(m, at, next)
+}
+
+// A resolver finds a moment in a walk. It places a future-dated transaction by its neighbours in the log.
+type resolver struct {
+	*listing
+	moment Moment
+
+	at       Point  // the last that the moment includes
+	next     *step  // the step after at
+	later    *Point // the first after at with a plausible time
+	misdated *Point // the last znode write between at and later
+}
+
+func (r *resolver) step(s step) error {
+	switch {
+	case !r.moment.Includes(s.to):
+		r.exclude(s)
+		if r.moment.kind == byZxid {
+			return errStop
+		}
+	case r.next == nil:
+		r.at = s.to
+	case !s.to.logged: // a file's time says nothing about the leader's clock
+	case r.later != nil:
+		return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", r.moment, r.later, s.to)
+	default:
+		r.Warnf("%s is dated in the future, but happened before %s", r.next.to, s.to)
+		r.at, r.next, r.misdated = s.to, nil, nil
+	}
+	return nil
+}
+
+// exclude records a step that is dated after the moment.
+func (r *resolver) exclude(s step) {
+	if r.next == nil {
+		r.next = new(s)
+	}
+	switch {
+	case r.later != nil:
+	case !r.moment.Incomparable(s.to.Time):
+		r.later = new(s.to)
+	case s.txn != nil && !s.to.failed && s.txn.Type != proto.OpCreateSession && s.txn.Type != proto.OpCloseSession:
+		r.misdated = new(s.to)
+	}
 }
 
 // checkLookalike refuses an age such as 1d beside a file such as log.1d. Somebody who has copied the zxid from

@@ -201,6 +201,44 @@ func TestTimes(t *testing.T) {
 	s.wantChanges(Query{Path: "/a"}, "create /a", "delete /a")
 }
 
+func TestClockThatWasAhead(t *testing.T) {
+	future := time.Now().AddDate(1, 0, 0).Unix()
+	s := newStage(t, true)
+	s.log(1, future, "+/a")
+	s.log(2, 20, "+/b")
+	s.log(3, future, "(")
+	s.log(4, 40, "+/c")
+	s.log(5, future, "+/d")
+	s.log(6, 60, "+/e")
+	s.log(7, 70, "+/f")
+	s.log(8, future, "+/g")
+	must(t, s.CheckBegun(t.Context(), second(30)))
+	s.wantTree(second(30), "[/a /b]") // the same on both sides of 0x3
+	s.wantWarning("is dated in the future")
+	s.wantTree(second(40), "[/a /b /c]")
+	s.wantTree(second(50), "is ambiguous")
+	s.wantTree(second(65), "[/a /b /c /d /e]")
+	s.wantTree(second(80), "is ambiguous")
+}
+
+// A host that boots with its clock behind begins a log with that time.
+func TestClockThatWasBehind(t *testing.T) {
+	s := newStage(t, true)
+	s.log(1, 10, "+/a")
+	s.log(2, 30, "+/b")
+	s.log(3, 1, "+/c")
+	s.log(4, 50, "+/d")
+	first, err := os.ReadFile(filepath.Join(s.DataDir, "log.1"))
+	must(t, err)
+	rest, err := os.ReadFile(filepath.Join(s.DataDir, "log.2"))
+	must(t, err)
+	const header = 16
+	must(t, os.WriteFile(filepath.Join(s.DataDir, "log.1"), append(first, rest[header:]...), 0o644))
+	s.remove("log.2")
+	s.wantTree(second(20), "the clock went back")
+	s.wantTree(second(50), "[/a /b /c /d]")
+}
+
 func TestGaps(t *testing.T) {
 	s := newStage(t, true)
 	s.log(1, 10, "+/a")

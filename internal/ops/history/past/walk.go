@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/progress"
@@ -68,6 +69,7 @@ func (w *walker) skipLogs(start Moment) []storage.File {
 // logsFrom returns the log that has the last transaction of m, and all later ones.
 func (l *listing) logsFrom(m Moment) []storage.File {
 	first, quiet := 0, vfs.Counted(l.ctx, l.intact(l.disk(), ""), func(int64) {})
+	var newest time.Time
 	for i, f := range l.logs {
 		var head Point
 		storage.ScanLog(quiet, f.Path, func(e storage.Entry) error { // the walk reports damage that matters
@@ -82,6 +84,10 @@ func (l *listing) logsFrom(m Moment) []storage.File {
 		if !m.Includes(head) {
 			break
 		}
+		if m.kind == byTime && head.Time.Before(newest) { // the clock went back, so m may be in an earlier log
+			continue
+		}
+		newest = head.Time
 		if !head.failed { // or its digest is in an earlier log
 			first = i
 		}
