@@ -46,7 +46,7 @@ func main() {
 	guard.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	stderr := logging.NewWriter(os.Stderr)
+	stderr := logging.NewWriter(logging.Stderr())
 	defer stderr.Flush(flushTime)
 	args, err := container.ScriptArgs(os.Args)
 	if err != nil {
