@@ -48,3 +48,15 @@ jobs:
       - run: .ci/run "$GROUP"
         env:
           GROUP: ${{ matrix.group }}
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: go test ./...

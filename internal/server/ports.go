@@ -81,12 +81,12 @@ func (c *clientPorts) release() {
 func (s *Server) listen() (err error) {
 	cfg, c := s.cfg, &s.ports
 	if cfg.ClientAddr != "" {
-		if c.plain.ln, err = s.openPort(cfg.ClientAddr); err != nil {
+		if c.plain.ln, err = s.openUnusedPort(cfg.ClientAddr); err != nil {
 			return portError("client port", err)
 		}
 	}
 	if cfg.Secure.Addr != "" && s.credentials.Clients != nil {
-		if c.secure.ln, err = s.openPort(cfg.Secure.Addr); err != nil {
+		if c.secure.ln, err = s.openUnusedPort(cfg.Secure.Addr); err != nil {
 			return portError("secure client port", err)
 		}
 	}
@@ -98,6 +98,16 @@ func portError(name string, err error) error {
 		return fmt.Errorf("%s: %w. Is a server running already? A second server needs its own ports and its own data directory: see --port and --data-dir", name, err)
 	}
 	return fmt.Errorf("%s: %w", name, err)
+}
+
+// openUnusedPort is for the start only: during a move, the check would find this server's own port.
+func (s *Server) openUnusedPort(addr string) (net.Listener, error) {
+	if s.net == nil {
+		if err := sock.CheckNotServed(addr); err != nil {
+			return nil, err
+		}
+	}
+	return s.openPort(addr)
 }
 
 func (s *Server) openPort(addr string) (net.Listener, error) {

@@ -17,6 +17,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"paddock/internal/sys/sock"
 )
 
 // MaxConnections is half of the descriptors that the client port leaves free. A server that
@@ -59,6 +61,9 @@ type Port struct {
 // Open listens and serves. The caller must call Close.
 func Open(opt Options) (*Port, error) {
 	if opt.Listen == nil {
+		if err := sock.CheckNotServed(opt.Addr); err != nil {
+			return nil, err
+		}
 		opt.Listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
 	}
 	ln, err := opt.Listen(opt.Addr)
