@@ -22,7 +22,10 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "No server of {{ $labels.job }} is ready."}
       - alert: PaddockVoterMissing
-        expr: synced_followers < quorum_size - 1 and on (job, instance) paddock_ready
+        # Leaders before 0.3.0 lack the first metric, and count only voters in the second.
+        expr: >-
+          paddock_synced_voting_followers < quorum_size - 1
+          or synced_followers < quorum_size - 1 and on (job, instance) paddock_ready
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "A voter does not follow the leader {{ $labels.instance }}."}

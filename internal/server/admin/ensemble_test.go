@@ -116,12 +116,12 @@ func TestWhatIsServedInWhichState(t *testing.T) {
 }
 
 func TestEnsembleMetrics(t *testing.T) {
-	a := asked(t, ensemble.Health{Serving: true, Mode: "leader", Voters: 3, Learners: 3, SyncedFollowers: 2, SyncedObservers: 1,
+	a := asked(t, ensemble.Health{Serving: true, Mode: "leader", Voters: 3, Learners: 3, SyncedFollowers: 1, SyncedNonVoting: 1, SyncedObservers: 1,
 		PendingSyncs: 4, Uptime: 1500 * time.Millisecond, LastProposalBytes: 66, MinProposalBytes: 48, MaxProposalBytes: 103,
 		Epoch: 7, ZxidsLeft: 0xfffffffe - int64(proto.Zxid(0x700000002).Counter())})
-	const want = "zk_quorum_size\t3\nzk_synced_observers\t1\nzk_learners\t3\nzk_synced_followers\t2\nzk_synced_non_voting_followers\t0\n" +
+	const want = "zk_quorum_size\t3\nzk_synced_observers\t1\nzk_learners\t3\nzk_synced_followers\t2\nzk_synced_non_voting_followers\t1\n" +
 		"zk_pending_syncs\t4\nzk_leader_uptime\t1500\nzk_last_proposal_size\t66\nzk_max_proposal_size\t103\nzk_min_proposal_size\t48\n" +
-		"zk_paddock_quick_failover\t0\nzk_paddock_epoch\t7\nzk_paddock_epoch_zxids_left\t4294967292\n"
+		"zk_paddock_synced_voting_followers\t1\nzk_paddock_quick_failover\t0\nzk_paddock_epoch\t7\nzk_paddock_epoch_zxids_left\t4294967292\n"
 	if got := string(a.lines(a.collect(a.ensembleMetrics())).appendText(nil)); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

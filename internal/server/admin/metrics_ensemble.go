@@ -14,14 +14,15 @@ func (a *Admin) ensembleMetrics() []Metric {
 		gauge("synced_observers", h.SyncedObservers, "voters only: observers that this server keeps up to date").
 			onlyIf(h.Mode != "observer"),
 		gauge("learners", h.Learners, "leader only: connected servers").onlyIf(leads),
-		gauge("synced_followers", h.SyncedFollowers, "leader only: voters that are up to date").
-			alertIf("it is below `quorum_size` − 1").onlyIf(leads),
+		gauge("synced_followers", h.SyncedFollowers+h.SyncedNonVoting, "leader only: followers that are up to date, with or without a vote").onlyIf(leads),
 		gauge("synced_non_voting_followers", h.SyncedNonVoting, "leader only: followers without a vote").onlyIf(leads),
 		gauge("pending_syncs", h.PendingSyncs, "leader only: sync requests that wait").onlyIf(leads),
 		gauge("leader_uptime", h.Uptime.Milliseconds(), "leader only: ms in this role").onlyIf(leads),
 		gauge("last_proposal_size", p.Last, "leader only: bytes of the last proposal; -1 before the first").onlyIf(leads),
 		gauge("max_proposal_size", p.Max, "leader only: bytes of the largest proposal").onlyIf(leads),
 		gauge("min_proposal_size", p.Min, "leader only: bytes of the smallest proposal").onlyIf(leads),
+		gauge("paddock_synced_voting_followers", h.SyncedFollowers, "leader only: voting followers that are up to date").
+			alertIf("it is below `quorum_size` − 1").onlyIf(leads),
 		gauge("paddock_quick_failover", oneIf(h.Quick), "1 if a [silent leader](../operate/ensembles.md#a-silent-leader) is replaced within a second, 0 if after `syncLimit`"),
 		gauge("paddock_epoch", h.Epoch, "the leader's epoch; each new leader raises it").alertIf("it rises unplanned"),
 		gauge("paddock_epoch_zxids_left", h.ZxidsLeft, "transactions until the epoch ends and the leader hands over"),

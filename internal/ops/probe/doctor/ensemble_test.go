@@ -86,6 +86,22 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 	})
 }
 
+// Each leader has one follower with a vote, and two without.
+func TestSyncedVotingFollowers(t *testing.T) {
+	for name, metrics := range map[string]map[string]float64{
+		"paddock":       {"synced_followers": 3, "synced_non_voting_followers": 2, "paddock_synced_voting_followers": 1},
+		"paddock 0.2.0": {"synced_followers": 1, "synced_non_voting_followers": 2},
+		"Apache":        {"synced_followers": 3, "synced_non_voting_followers": 2},
+	} {
+		var s server
+		s.metrics = metrics
+		s.Paddock = name != "Apache"
+		if n, known := s.syncedVotingFollowers(); n != 1 || !known {
+			t.Errorf("%s: got %v, %v", name, n, known)
+		}
+	}
+}
+
 func TestLeaderThatServesNoClients(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		for _, words := range []string{"", apachesWords} {

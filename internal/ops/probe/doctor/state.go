@@ -98,7 +98,7 @@ func (e *exam) checkMetrics(s *server) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}
-	if synced, ok := m["synced_followers"]; ok && s.Mode == "leader" && synced < m["quorum_size"]-1 {
+	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
 			advise("Run paddock doctor with the zoo.cfg of each missing member.")
 	}
@@ -109,6 +109,18 @@ func (e *exam) checkMetrics(s *server) {
 	}
 	e.checkMeanFlush(s)
 	e.checkLargest(s)
+}
+
+// syncedVotingFollowers returns how many voters are in sync with a leader, excluding the leader itself.
+func (s *server) syncedVotingFollowers() (n float64, known bool) {
+	if n, known := s.metrics["paddock_synced_voting_followers"]; known {
+		return n, true
+	}
+	n, known = s.metrics["synced_followers"]
+	if s.Paddock { // before 0.3.0, paddock counted only voters
+		return n, known
+	}
+	return n - s.metrics["synced_non_voting_followers"], known
 }
 
 // checkLargest judges the largest packets since the server's start.
