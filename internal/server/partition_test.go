@@ -235,3 +235,20 @@ func TestFollowerKeepsItsClients(t *testing.T) {
 		c.agree()
 	})
 }
+
+func TestPartitionedFollowerStopsPromptly(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		c.Start()
+		follower := c.Leader()%3 + 1
+		client := c.connect(follower)
+		testnet.Of(t).Partition(follower)
+		go client.Set(t.Context(), "/", nil, -1)
+		time.Sleep(100 * time.Millisecond)
+		began := time.Now()
+		c.Stop(follower)
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("the shutdown took %v", took)
+		}
+	})
+}

@@ -27,6 +27,7 @@ import (
 	"paddock/internal/server/ensemble"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/buildinfo"
+	"paddock/internal/sys/duration"
 	"paddock/internal/sys/hostnames"
 	"paddock/internal/sys/memlimit"
 	"paddock/internal/sys/vfs"
@@ -358,8 +359,21 @@ func (s *Server) drain(ctx context.Context) {
 	defer cancel()
 	if s.driver != nil && !s.driver.Health().Serving {
 		cancel()
+	} else if s.driver != nil {
+		go s.cancelIfPartitioned(ctx, cancel)
 	}
 	s.pipe.Drain(ctx)
+}
+
+// cancelIfPartitioned cancels ctx once this server has lost contact with its ensemble. A partitioned server keeps
+// its role for syncLimit, but cannot complete its clients' writes.
+func (s *Server) cancelIfPartitioned(ctx context.Context, cancel context.CancelFunc) {
+	const silence = time.Second
+	for duration.Sleep(ctx, silence) {
+		if s.driver.Behind(silence) != nil {
+			cancel()
+		}
+	}
 }
 
 // handOver transfers leadership, if this server leads, while it can still answer its clients.
