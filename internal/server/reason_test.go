@@ -119,6 +119,24 @@ func TestReasonNamesAClosedQuorumPort(t *testing.T) {
 	})
 }
 
+// The elected leader has an edited list, and waits for server 5.
+func TestReasonPointsToAWaitingLeader(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		c.kill(1, 2, 3, 4, 5)
+		c.wipe(4)
+		c.must(c.editList(1, 1, 4, 5))
+		c.must(c.editList(4, 1, 4, 5))
+		for range 3 { // also after initLimit has ended the first attempt
+			time.Sleep(15 * time.Second)
+			c.gives(4, `Run "paddock status" on server 1`)
+			if reason := c.reason(4); strings.Contains(reason, "port") {
+				t.Errorf("the follower blames a port: %s", reason)
+			}
+		}
+	})
+}
+
 func TestReasonNamesAHangingDisk(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := newCluster(t, "ppp", "")

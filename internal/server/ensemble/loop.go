@@ -111,12 +111,15 @@ func (l *loop) handle(event zab.Event) {
 	case zab.LinkUp:
 		if ev.Link == l.dialing {
 			l.dialing = 0
+			l.noteConnected(nil)
 		} else if ev.Dialed {
 			return // a later dial has closed it
 		}
 	case zab.LinkDown:
-		if leader := l.unjoined.Load(); leader != nil && ev.Link == l.dialed {
+		if leader := l.unjoined.Load(); leader != nil && ev.Link == l.dialing {
 			l.noteDial(leader.Sid, ev.Err)
+		} else if ev.Link == l.dialed {
+			l.noteConnected(ev.Err)
 		}
 		if ev.Link == l.dialing {
 			l.dialing, event = 0, zab.LinkDown{Err: ev.Err}

@@ -93,6 +93,8 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		wait = n.opt.EmptyWait
 	case s.Role == proto.Leading && n.cannotListen.Load():
 		wait = "its quorum port cannot be opened. Free the port, or correct this server's line: the log has the error"
+	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
+		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
 		wait = "too few voters answer. Start those servers, or repair the way to them. " +
 			`Only if they are lost for good, run "` + n.recoverCommand() + `"`
@@ -158,6 +160,16 @@ func (n *node) noteDial(sid int64, err error) {
 		n.unjoined.Store(&Missing{sid, "on the quorum port, " + peernet.Summary(err), err})
 	} else if last := n.unjoined.Load(); last == nil || last.Sid != sid {
 		n.unjoined.Store(&Missing{Sid: sid, Summary: "it is elected, and its quorum port has not answered yet"})
+	}
+}
+
+const leaderReached = "it is the elected leader and is reachable, but has not admitted this server yet"
+
+// noteConnected records that the leader has accepted this server's connection, so the network is not the
+// problem. err is nil until that connection ends.
+func (n *node) noteConnected(err error) {
+	if leader := n.unjoined.Load(); leader != nil {
+		n.unjoined.Store(&Missing{leader.Sid, leaderReached, err})
 	}
 }
 
