@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
@@ -79,6 +80,37 @@ func TestRolledBackMemberKeepsItsFiles(t *testing.T) {
 	}
 }
 
+// A wiped voter and a stale voter start before the only server that has the last writes.
+func TestWipedAndStaleVoter(t *testing.T) {
+	play := func(t *testing.T, wipedSettings string) *cluster {
+		c := threeWithData(t, "")
+		client := c.connect(3)
+		c.agree()
+		c.Stop(1)
+		for i := range 3 {
+			c.create(client, fmt.Sprint("/late", i))
+			time.Sleep(200 * time.Millisecond)
+		}
+		c.kill(2, 3)
+		c.wipe(2)
+		c.Start(1)
+		c.restartWith(2, wipedSettings)
+		time.Sleep(5 * time.Second)
+		c.Start(3)
+		return c
+	}
+	runInBubble(t, "the truncation logs a warning", func(t *testing.T) {
+		c := play(t, "")
+		line := c.Server(3).Log.Await(t, "may have been acknowledged")
+		if !strings.Contains(line, "level=WARN") || !strings.Contains(line, "transactions=3") || !c.namesFilesWith(line, "/late2") {
+			t.Errorf("the line is %s", line)
+		}
+	})
+	runInBubble(t, "db.autocreate=false keeps the writes", func(t *testing.T) {
+		play(t, "db.autocreate=false").has(2, "/late2")
+	})
+}
+
 // Later writes can hide a loss: the leader's tree then looks like a continuation.
 func TestHiddenLossIsKeptToo(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
@@ -117,7 +149,7 @@ func TestCatchingUpAlarmsNobody(t *testing.T) {
 			c.Leader()
 			c.agree()
 			for sid, s := range c.Servers {
-				if lines := s.Log.Lines(givesUp); len(lines) > 0 {
+				if lines := s.Log.Lines("level=WARN", "paddock restore"); len(lines) > 0 {
 					t.Errorf("server %d says %q", sid+1, lines)
 				}
 			}

@@ -3,7 +3,6 @@
 package storage
 
 import (
-	"errors"
 	"time"
 
 	"paddock/proto"
@@ -18,38 +17,84 @@ type Proof struct {
 	Sessions bool
 }
 
-var errProven = errors.New("proven")
+// Tail describes the transactions that a truncation would discard. No file records commits, so
+// they may have been acknowledged even if both flags are false.
+type Tail struct {
+	// Count is their number. It is a lower bound if an epoch ended between the first of them and the newest snapshot.
+	Count int64
+	// Committed says that the files prove a commit: a snapshot includes one of them, a session that they
+	// created has also written, or they span more time than a leader lasts without a quorum.
+	Committed bool
+	// LikelyAcknowledged says that one session kept writing for longer than burstTime. Most clients do that
+	// only if they get responses.
+	LikelyAcknowledged bool
+}
 
-// ProvesCommit reports whether the files show that some transaction from z on was committed. No
-// file records commits, so false proves nothing. A snapshot holds only what was committed. A
-// session that writes has had an answer. And a leader stops soon after its last commit.
-func (s *Store) ProvesCommit(z proto.Zxid, by Proof) bool {
-	if newest, _, _ := s.LastSnapshot(); newest >= z {
-		return true
+// burstTime is the span of the pipelined writes that a client may have in flight when its leader fails.
+// It only selects the level of a log message.
+const burstTime = 100 * time.Millisecond
+
+// TailFrom describes the transactions from z on. It skips the logs before the newest snapshot, so it
+// takes no longer than a replay.
+func (s *Store) TailFrom(z proto.Zxid, by Proof) Tail {
+	scan := tailScan{by: by, last: z - 1, opened: map[int64]bool{}, firstWrite: map[int64]int64{}}
+	newest, _, _ := s.LastSnapshot()
+	if newest >= z {
+		scan.Committed = true
+		scan.countUpTo(newest)
 	}
 	logs, _, _ := s.logs()
-	var first proto.Txn // of its epoch, from z on
-	opened := map[int64]bool{}
-	each := func(e Entry) error {
-		if e.Zxid < z {
-			return nil
-		}
-		t, err := e.Txn()
-		if first.Zxid == 0 || first.Zxid.Epoch() != t.Zxid.Epoch() {
-			first = t
-		}
-		if err == nil && (opened[t.Session] && t.Cxid != 0 || t.Time-first.Time > by.Within.Milliseconds()) {
-			return errProven
-		}
-		if t.Type == proto.OpCreateSession {
-			opened[t.Session] = by.Sessions
-		}
+	for _, f := range (Plan{Logs: logs}).From(max(z, newest)) {
+		s.readLog(f.Path, scan.add) // an unreadable log only weakens the result
+	}
+	return scan.Tail
+}
+
+type tailScan struct {
+	Tail
+	by         Proof
+	last       proto.Zxid      // the last transaction that was counted
+	epochStart proto.Txn       // the tail's first transaction in the current epoch
+	opened     map[int64]bool  // the sessions whose next write proves a commit
+	firstWrite map[int64]int64 // by session, in ms
+}
+
+func (s *tailScan) countUpTo(z proto.Zxid) {
+	if z.Epoch() == s.last.Epoch() {
+		s.Count += int64(z - s.last)
+	} else {
+		s.Count += int64(z.Counter())
+	}
+	s.last = z
+}
+
+func (s *tailScan) add(e Entry) error {
+	if e.Zxid <= s.last {
+		return nil
+	}
+	s.countUpTo(e.Zxid)
+	if s.Committed {
+		return nil
+	}
+	t, err := e.Txn()
+	if err != nil {
 		return err
 	}
-	for _, f := range (Plan{Logs: logs}).From(z) {
-		if _, err := s.readLog(f.Path, each); errors.Is(err, errProven) {
-			return true
-		}
+	if s.epochStart.Zxid == 0 || s.epochStart.Zxid.Epoch() != t.Zxid.Epoch() {
+		s.epochStart = t
 	}
-	return false
+	fromClient := t.Cxid != 0
+	s.Committed = (fromClient && s.opened[t.Session]) || t.Time-s.epochStart.Time > s.by.Within.Milliseconds()
+
+	first, hasWritten := s.firstWrite[t.Session]
+	switch {
+	case t.Type == proto.OpCreateSession:
+		s.opened[t.Session] = s.by.Sessions
+	case !fromClient || t.Type == proto.OpCloseSession: // a client also closes its session after a timeout
+	case !hasWritten:
+		s.firstWrite[t.Session] = t.Time
+	case t.Time-first > burstTime.Milliseconds():
+		s.LikelyAcknowledged = true
+	}
+	return nil
 }

@@ -158,7 +158,7 @@ func TestKeptFilesYieldToTheLog(t *testing.T) {
 	appendTxns(t, s, 111, 10)
 }
 
-func TestProvesCommit(t *testing.T) {
+func TestTailFrom(t *testing.T) {
 	write := func(session, ms int64) proto.Txn {
 		return proto.Txn{Session: session, Cxid: 1, Time: ms, Type: proto.OpDelete, Body: &proto.DeleteTxn{Path: "/a"}}
 	}
@@ -166,13 +166,15 @@ func TestProvesCommit(t *testing.T) {
 	for name, c := range map[string]struct {
 		txns               []proto.Txn
 		snapshot, upgrades bool
-		want               bool
+		committed, likely  bool
 	}{
-		"writes in flight":         {txns: []proto.Txn{write(1, 0), write(1, 900), open}},
-		"a long time":              {txns: []proto.Txn{write(1, 0), write(1, 1001)}, want: true},
-		"a session that writes":    {txns: []proto.Txn{open, write(7, 0)}, want: true},
+		"writes in flight":         {txns: []proto.Txn{write(1, 0), write(1, 50), write(2, 900), open}},
+		"a client that gives up":   {txns: []proto.Txn{write(1, 0), {Session: 1, Cxid: 2, Time: 900, Type: proto.OpCloseSession}}},
+		"a steady writer":          {txns: []proto.Txn{write(1, 0), write(1, 200)}, likely: true},
+		"a long time":              {txns: []proto.Txn{write(1, 0), write(2, 1001)}, committed: true},
+		"a session that writes":    {txns: []proto.Txn{open, write(7, 0), write(7, 0)}, committed: true},
 		"a session that was local": {txns: []proto.Txn{open, write(7, 0)}, upgrades: true},
-		"a snapshot":               {txns: []proto.Txn{write(1, 0)}, snapshot: true, want: true},
+		"a snapshot":               {txns: []proto.Txn{write(1, 0), write(1, 0)}, snapshot: true, committed: true},
 	} {
 		s := started(t, testOptions(vfs.NewMem()))
 		var b Batch
@@ -186,8 +188,9 @@ func TestProvesCommit(t *testing.T) {
 		if c.snapshot {
 			writeSnapshot(t, s, 2)
 		}
-		if got := s.ProvesCommit(2, Proof{Within: time.Second, Sessions: !c.upgrades}); got != c.want {
-			t.Errorf("%s: %v", name, got)
+		want := Tail{Count: int64(len(c.txns)), Committed: c.committed, LikelyAcknowledged: c.likely}
+		if got := s.TailFrom(2, Proof{Within: time.Second, Sessions: !c.upgrades}); got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
 }

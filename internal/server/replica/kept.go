@@ -15,7 +15,7 @@ import (
 // A server keeps the files of a history that it gives up (docs/data/storage.md#replaced-data). It cannot
 // always tell that from catching up: a leader's tree does not show which history led to it, and after
 // a restart proposals that never had a quorum look like committed transactions. So the server keeps
-// the files in any case, but warns only if it knows of a lost commit.
+// the files in any case, but warns only if its log suggests that clients got responses.
 //
 // Only the log's goroutine may call Truncate, Save and Publish.
 
@@ -30,7 +30,7 @@ func (s *Snapshotter) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 	v.Close()
 	var kept keeping
 	if applied {
-		kept = s.keep("the leader lacks the transactions after "+z.String(), s.committed(z+1), z)
+		kept = s.keep("the leader lacks the transactions after "+z.String(), s.tailFrom(z+1), z)
 	}
 	last, err = s.store.Truncate(z)
 	if applied && !storage.Refused(err) {
@@ -95,7 +95,15 @@ func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
 	if lost == nil {
 		return false
 	}
-	kept := s.keep(lost.why, lost.from != storage.Latest && s.committed(lost.from), cut)
+	var tail storage.Tail
+	switch lost.from {
+	case storage.Latest: // no transaction is known to be missing
+	case 0: // the whole tree was wrong
+		tail.Committed = true
+	default:
+		tail = s.tailFrom(lost.from)
+	}
+	kept := s.keep(lost.why, tail, cut)
 	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
 		// With Dirs, kept.err is only about the removal of older histories, so it must not cost the tree.
 		err := lost.tree.Publish(lost.zxid)
@@ -113,35 +121,46 @@ func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
 // Publish is staged.Publish for a restore, which keeps the old files.
 func (s *Snapshotter) Publish(staged *Staged, z proto.Zxid) error {
 	defer s.Hold()()
-	s.report(s.keep(storage.WhyRestored, true, storage.Latest))
+	s.report(s.keep(storage.WhyRestored, storage.Tail{Committed: true}, storage.Latest))
 	return staged.Publish(z)
 }
 
-// committed reports whether a transaction from z on is known to be committed.
-func (s *Snapshotter) committed(z proto.Zxid) bool {
-	return int64(z) <= s.served.Load() || s.store.ProvesCommit(z, s.opt.Proof)
+// tailFrom is Store.TailFrom, plus the commits that this process has seen.
+func (s *Snapshotter) tailFrom(z proto.Zxid) storage.Tail {
+	tail := s.store.TailFrom(z, s.opt.Proof)
+	tail.Committed = tail.Committed || int64(z) <= s.served.Load()
+	return tail
 }
 
 // keeping is the result of Store.Keep. A failure stops nothing: the ensemble needs this server more
 // than its past.
 type keeping struct {
 	storage.ReplacedData
-	err error
+	tail storage.Tail
+	err  error
 }
 
-func (s *Snapshotter) keep(why string, committed bool, cut proto.Zxid) keeping {
-	kept, err := s.store.Keep(why, committed, cut)
-	kept.Why, kept.Committed = why, committed
-	return keeping{kept, err}
+func (s *Snapshotter) keep(why string, tail storage.Tail, cut proto.Zxid) keeping {
+	kept, err := s.store.Keep(why, tail.Committed, cut)
+	kept.Why, kept.Committed = why, tail.Committed
+	return keeping{kept, tail, err}
 }
 
 // report tells the operator that a history is given up.
 func (s *Snapshotter) report(kept keeping) {
 	level, text := slog.LevelInfo, "this server replaces its files, and knows of no committed transaction that is lost"
-	if kept.Committed {
+	switch {
+	case kept.Committed:
 		level, text = slog.LevelWarn, "this server gives up committed data"
+	case kept.tail.LikelyAcknowledged:
+		level, text = slog.LevelWarn, "this server discards writes that may have been acknowledged"
+	case kept.tail.Count > 0:
+		text = "this server discards transactions that the leader lacks, as is normal after a leader failure"
 	}
 	args := []any{"why", kept.Why, "last", kept.Zxid}
+	if kept.tail.Count > 0 {
+		args = append(args, "transactions", kept.tail.Count)
+	}
 	if kept.Dirs == nil {
 		text += ", and cannot keep the old files"
 	} else {
