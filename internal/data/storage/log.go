@@ -19,9 +19,8 @@ import (
 // Log appends transactions. One goroutine uses it.
 //
 // The first Append after a start or a Roll creates a file, named by the batch's first
-// zxid. An old file is never appended to. A batch that does not follow the last one (a
-// new epoch, or a leader's snapshot in between) starts a new file too, so gaps lie only
-// between files.
+// zxid. An old file is never appended to. A batch after a leader's snapshot starts a new
+// file too, so transactions are missing only between files.
 //
 // A write that finds the disk full is retried if space can be freed (room.go). After any
 // other failed write, and after every failed sync, the contents of the disk are unknown.
@@ -118,7 +117,7 @@ func (l *Log) Append(b *Batch) error {
 	}
 	l.beginIO()
 	defer l.busySince.Store(0)
-	if l.file == nil || b.First != l.last+1 {
+	if l.file == nil || !l.isContinuedBy(b.First) {
 		if err := l.nextFile(b.First); err != nil {
 			return err
 		}
@@ -249,7 +248,7 @@ func (l *Log) exceeds(count int64) bool {
 func (l *Log) SinceSnapshot() Backlog { return l.backlog }
 
 // Scattered reports whether the log since the last snapshot has so many files that a start
-// would be slow. That happens with many restarts or elections and few writes.
+// would be slow. That happens with many restarts and few writes.
 func (l *Log) Scattered() bool { return l.files > manyFiles }
 
 const manyFiles = 100

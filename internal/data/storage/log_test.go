@@ -305,3 +305,15 @@ func BenchmarkAppendSync(b *testing.B) {
 		})
 	}
 }
+
+func TestNewEpochBeginsAFileOnlyAfterAGap(t *testing.T) {
+	s := started(t, testOptions(vfs.NewMem()))
+	appendTxns(t, s, at(1, 1), 3)
+	appendTxns(t, s, at(2, 1), 3)
+	writeSnapshot(t, s, at(2, 9)) // from a leader
+	appendTxns(t, s, at(3, 1), 3)
+	logs, _, err := s.logs()
+	if err != nil || len(logs) != 2 || logs[1].Zxid != at(3, 1) {
+		t.Errorf("the logs are %v, %v", logs, err)
+	}
+}

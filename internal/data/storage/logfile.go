@@ -20,6 +20,16 @@ type logFile struct {
 	pad  *padder
 }
 
+// isContinuedBy reports whether no transaction lies between the end of the log and z. A new epoch stays in
+// the current file, as with Apache's server, so that the newest snapshot and log are enough to start from.
+func (l *Log) isContinuedBy(z proto.Zxid) bool {
+	if z == l.last+1 {
+		return true
+	}
+	snapshot, _, err := l.store.LastSnapshot()
+	return z.Counter() == 1 && err == nil && snapshot <= l.last
+}
+
 // nextFile ends the current file, if any, and creates the one that begins with first.
 func (l *Log) nextFile(first proto.Zxid) error {
 	l.rollFile()

@@ -142,6 +142,7 @@ func TestSectorLostLater(t *testing.T) {
 		if err := errors.Join(s.Log().Append(&b), s.Log().Sync()); err != nil {
 			t.Fatal(err)
 		}
+		s.Log().Roll()
 		appendTxns(t, s, at(2, 1), 3)
 		s.Log().closing.Wait()
 		path := "/d/version-2/log.100000001"
@@ -203,6 +204,7 @@ func TestFirstSectorLostLater(t *testing.T) {
 	if err := s.Log().AppendSync(&b); err != nil {
 		t.Fatal(err)
 	}
+	s.Log().Roll()
 	appendTxns(t, s, at(2, 1), 3)
 	s.Close()
 	path := "/d/version-2/log.100000001"

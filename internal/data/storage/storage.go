@@ -21,6 +21,7 @@
 package storage
 
 import (
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -131,6 +132,10 @@ type Recovered struct {
 	LastZxid    proto.Zxid // of the last txn replayed, or the snapshot's
 	Txns        int        // replayed
 
+	OldestLog File // zero without a log
+	// DiffersFrom is the zxid from which the tree has not matched its digests, or 0. The Sink's owner sets it.
+	DiffersFrom proto.Zxid
+
 	TornFile   string // log whose torn tail was removed; "" = none
 	TornOffset int64  // its size now
 	TornBytes  int64  // removed, up to the last byte that was not zero
@@ -140,4 +145,18 @@ type Recovered struct {
 	Removed []string // empty newest log
 
 	Took time.Duration
+}
+
+// CheckMissingLog returns a GapError if a log is missing between the snapshot and a later epoch. Zxids cannot
+// show that gap, because an epoch may end anywhere. But the very first logged transaction then has the wrong digest.
+func (r Recovered) CheckMissingLog() error {
+	first := r.OldestLog.Zxid
+	if first.Epoch() <= r.ContentZxid.Epoch() || r.DiffersFrom != first {
+		return nil
+	}
+	return &GapError{
+		What: fmt.Sprintf("the digests show that transactions are missing between %s and %s", r.Snapshot, r.OldestLog.Path),
+		Hint: "put the missing log back, or wipe this server if other members have the data; " +
+			"to start without those transactions, set digest.enforce=false",
+	}
 }

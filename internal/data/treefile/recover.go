@@ -50,6 +50,7 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 		return rec, err
 	}
 	if s.differs != nil {
+		rec.DiffersFrom = s.differsFrom
 		log.Error("the tree differs from what its digest says: it was changed by other software, or is damaged", s.differs...)
 	}
 	load.Done(max(rec.LastZxid, rec.ContentZxid))
@@ -78,6 +79,8 @@ type sink struct {
 	*tree.Loader
 	from    proto.Zxid // digests are compared from here on
 	differs []any      // log attributes of the first mismatch since the last match
+
+	differsFrom proto.Zxid // of that mismatch
 }
 
 func (s *sink) Reset() {
@@ -120,6 +123,7 @@ func (s *sink) compare(zxid proto.Zxid, want uint64) {
 	if got := s.View().Digest(); got == want {
 		s.differs = nil
 	} else if s.differs == nil {
+		s.differsFrom = zxid
 		s.differs = []any{"zxid", zxid, "digest", fmt.Sprintf("%#x", got), "want", fmt.Sprintf("%#x", want)}
 	}
 }

@@ -5,6 +5,7 @@ package replica
 import (
 	"math"
 	"math/rand/v2"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/treefile"
@@ -18,12 +19,29 @@ func (s *Snapshotter) Logged() {
 		return
 	}
 	log.Roll()
+	s.rolledAt.Store(int64(log.LastZxid()))
 	s.stagger = drawStagger()
 	s.owed.Add(1)
 	select {
 	case s.due <- struct{}{}:
 	default: // one is being written
 		s.owed.Add(-1)
+	}
+}
+
+// awaitApplied waits until the tree has every transaction of the rolled log, so that the next snapshot and the
+// new log are enough to start from. In an ensemble, a transaction is logged before it is committed and applied.
+// The wait is bounded, because the commit never comes if the leader is lost.
+func (s *Snapshotter) awaitApplied() {
+	deadline := time.Now().Add(time.Second)
+	for s.hurry.Load() == 0 && time.Now().Before(deadline) {
+		v := s.tree.View(0)
+		applied := v.Zxid()
+		v.Close()
+		if int64(applied) >= s.rolledAt.Load() {
+			return
+		}
+		time.Sleep(time.Millisecond)
 	}
 }
 

@@ -37,8 +37,9 @@ type Snapshotter struct {
 	store *storage.Store
 	tree  *tree.Tree
 
-	stagger float64      // see drawStagger; the log's goroutine owns it
-	logRoom atomic.Int64 // see measureRoom
+	stagger  float64      // see drawStagger; the log's goroutine owns it
+	logRoom  atomic.Int64 // see measureRoom
+	rolledAt atomic.Int64 // the last zxid of the most recently rolled log
 
 	due  chan struct{} // capacity 1: a snapshot is due
 	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
@@ -175,6 +176,7 @@ func (s *Snapshotter) snapshots() {
 			return
 		case <-s.due:
 		}
+		s.awaitApplied()
 		err := s.snapshot(s.covered)
 		switch {
 		case errors.Is(err, errAhead), errors.Is(err, errForeign):

@@ -105,7 +105,7 @@ func TestManyShortLogs(t *testing.T) {
 		for range logs {
 			epoch++
 			var b storage.Batch
-			b.Add(&proto.Txn{Zxid: epoch<<32 | 1, Type: proto.OpError, Body: &proto.ErrorTxn{}})
+			b.Add(&proto.Txn{Zxid: epoch<<32 | 2, Type: proto.OpError, Body: &proto.ErrorTxn{}}) // a gap begins a new file
 			if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 				t.Fatal(err)
 			}
