@@ -32,9 +32,13 @@ on each survivor, and then start them all. The command does not wait for them. T
 serve once all of them run, and until then paddock status names those that are missing.
 
 The survivors elect the newest data among them, begin a new lineage and end all
-sessions. Writes that only the lost servers had are given up. Those servers stay out
-when they return, and keep their files. While they cannot reach a survivor, they can
-still serve: never use this command for a site that is only cut off.
+sessions. Writes that only the lost servers had are given up. A lost server that
+reaches a serving survivor refuses to serve, and keeps its files. Otherwise it can
+serve its old data: never use this command for a site that is only cut off.
+
+To fail back, back up both sides, wipe the lost servers, have the survivors running as
+voters, and then add the wiped servers one at a time. Wiped voters that start alone can
+form an empty ensemble.
 
 --take-back is for the other side, after a rehearsal or a mistake. Stop the recovered
 servers, and run it on each stopped server that stays out. That server keeps its data.

@@ -469,8 +469,9 @@ func TestListOfOneWithoutItsNoteTruncatesNobody(t *testing.T) {
 		c.runAsSoleVoter()
 
 		c.Start()
-		c.staysOut(1, "a list of one voter")
-		c.Stop(1)
+		c.waitsForOperator(1, 2, 3)
+		c.stopAll()
+		c.Start(2, 3)
 		c.Leader()
 		c.has(2, missed...)
 		c.has(3, missed...)
@@ -518,7 +519,7 @@ func TestReturningMajorityDoesNotSayThatItStaysOut(t *testing.T) {
 		c.create(c.connect(1), "/missed")
 		c.stopAll()
 		c.must(c.editList(3, 3))
-		c.create(c.connect(c.Leader()), "/alone")
+		c.Leader() // it writes nothing, so the others need not wait for an operator
 		c.Start(2)
 		c.said(2, "has another history")
 		time.Sleep(2 * time.Second)
@@ -532,6 +533,6 @@ func TestReturningMajorityDoesNotSayThatItStaysOut(t *testing.T) {
 
 		c.kill(1, 2)
 		c.Start(2)
-		c.staysOut(2, "a list of one voter") // without server 1, the operator needs the remedies
+		c.staysOut(2, "a minority with an edited list") // without server 1, the operator needs the remedies
 	})
 }

@@ -664,7 +664,7 @@ func TestSoleVoterReturnsToNewVoters(t *testing.T) {
 			if writesAlone {
 				c.list(2, 1, 2, 3) // for their next start
 				c.list(3, 1, 2, 3)
-				c.refuses("a list of one voter", paths)
+				c.refuses(mustChoose, paths)
 				return
 			}
 			c.Start(1)

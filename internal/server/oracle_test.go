@@ -112,8 +112,9 @@ func TestListOfOneKeepsTheWritesOfALeaderWithAnOracle(t *testing.T) {
 		c.runAsSoleVoter()
 
 		c.Start()
-		c.said(2, "has another history")
-		c.Stop(1)
+		c.staysOut(2, mustChoose)
+		c.stopAll()
+		c.Start(2)
 		c.Leader()
 		c.has(2, alone...)
 	})

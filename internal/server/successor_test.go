@@ -503,8 +503,10 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 		c.create(c.connect(4), "/outage")
 		c.said(c.Leader(), "begin a history of their own")
 
+		c.kill(survivors...) // or the returning servers would wait for an operator
 		c.Start(lostSite...)
 		c.create(c.connect(1), "/returned")
+		c.Start(survivors...)
 		c.raisesAlarm(1, "leads the voters [4 5]")
 		c.raisesAlarm(4, "leads the voters [1 2 3 4 5]")
 		c.kill(survivors...)

@@ -229,8 +229,9 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 	lines := []string{
 		s.describe(former),
 		fmt.Sprintf("The voters %v go on with the newest data among them, once all of them run. Later writes are lost, and all sessions end.", list.Voters()),
-		fmt.Sprintf("The servers %v stay out when they return, and keep their files. Apache's server and earlier versions of paddock "+
-			"cannot be told to stay out: keep those down.", gone.ids()),
+		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it.", gone.ids()),
+		"To bring them back: back up both sides, move their version-2 directories away, have the survivors running as voters, " +
+			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",
 	}
 	for _, m := range leftOut(former, list) {
 		if _, named := gone[m.ID]; !named {

@@ -20,22 +20,24 @@ const (
 // disasters has a function for each heading of the page. It brings about what has happened, follows
 // the page, and marks the writers whose writes the page calls lost.
 var disasters = map[string]func(d *drill, heading string){
-	"Znodes were deleted":              deleteZnodes,
-	"A subtree has wrong data":         spoilSubtree,
-	"All data must go back":            func(d *drill, _ string) { goBack(d) },
-	"A restore went to the wrong time": goBackTooFar,
-	"One member has lost its data":     damageMember,
-	"Only one member has the data":     loseTwoMembers,
-	"No member has the data":           loseAllMembers,
-	"The backup is damaged":            damageBackup,
-	"An empty replacement serves":      replaceEnsemble,
-	"A site is lost":                   func(d *drill, _ string) { loseSite(d) },
-	"The lost site returns":            bringSiteBack,
-	"Rehearse a recovery":              takeRehearsalBack,
-	"Most volumes are lost":            loseTwoVolumes,
-	"The volumes were not lost":        recoverByMistake,
-	"All volumes are lost":             loseAllVolumes,
-	"A new cluster from a backup":      loseInstallation,
+	"Znodes were deleted":                deleteZnodes,
+	"A subtree has wrong data":           spoilSubtree,
+	"All data must go back":              func(d *drill, _ string) { goBack(d) },
+	"A restore went to the wrong time":   goBackTooFar,
+	"One member has lost its data":       damageMember,
+	"Only one member has the data":       loseTwoMembers,
+	"No member has the data":             loseAllMembers,
+	"The backup is damaged":              damageBackup,
+	"An empty replacement serves":        replaceEnsemble,
+	"A site is lost":                     func(d *drill, _ string) { loseSite(d) },
+	"The lost site returns":              bringSiteBack,
+	"Keep the data of the survivor":      keepSurvivor,
+	"Keep the data of the repaired site": keepRepairedSite,
+	"Rehearse a recovery":                takeRehearsalBack,
+	"Most volumes are lost":              loseTwoVolumes,
+	"The volumes were not lost":          recoverByMistake,
+	"All volumes are lost":               loseAllVolumes,
+	"A new cluster from a backup":        loseInstallation,
 }
 
 // casesOfPage returns the text below each heading. Empty lines before it keep the page's line numbers.
@@ -225,12 +227,78 @@ func loseSite(d *drill) *writer {
 func bringSiteBack(d *drill, heading string) {
 	stranded := loseSite(d).paths()[0]
 	d.write()
-	d.do("zk1,zk2,zk3$ systemctl start paddock")
 	d.followWhileWriting(heading)
 	d.do("$ paddock get --from /var/backups/lost-site " + stranded + "\n" + stranded)
 	// The first site must vote again.
 	d.do("zk1,zk2,zk3,zk4,zk5$ paddock status\n…  ready  …\n$ crash 4 5")
 	d.hosts = []int{1, 2, 3}
+}
+
+// failBackUnwiped recovers zk3 alone, gives it the full server list again, and starts the others with their old data.
+// It returns the writers whose writes only one side has.
+func failBackUnwiped(d *drill) (stale, survivor *writer) {
+	d.startHosts()
+	d.write()
+	d.do("zk3$ systemctl stop paddock")
+	d.hosts = []int{1, 2}
+	stale = d.write()
+	d.do(`$ crash 1 2
+zk3$ sed -i -e 's/^server\.[12]=/#&/' -e '$a standaloneEnabled=false' /etc/zookeeper/zoo.cfg
+zk3$ paddock server recover /etc/zookeeper/zoo.cfg --gone 1,2
+…
+zk3$ systemctl start paddock`)
+	d.hosts = []int{3}
+	stale.lost = true
+	survivor = d.write()
+	d.do(`zk3$ sed -i 's/^#server/server/' /etc/zookeeper/zoo.cfg
+zk3$ systemctl restart paddock`)
+	for _, host := range []string{"zk1", "zk2"} {
+		d.do(host + "$ systemctl start paddock\n" + host + "$ paddock status\n… an operator must choose …\n$ echo $?\n1")
+	}
+	d.hosts = []int{1, 2, 3}
+	return stale, survivor
+}
+
+func keepSurvivor(d *drill, heading string) {
+	stale, _ := failBackUnwiped(d)
+	d.follow(heading)
+	d.checkInBackup(stale, "/var/backups/lost-site")
+}
+
+func keepRepairedSite(d *drill, heading string) {
+	stale, survivor := failBackUnwiped(d)
+	d.follow(heading)
+	stale.lost, survivor.lost = false, true
+	d.checkInBackup(survivor, "/var/backups/survivor")
+}
+
+// checkInBackup checks that a backup has a writer's last write.
+func (d *drill) checkInBackup(w *writer, backup string) {
+	paths := w.paths()
+	last := paths[len(paths)-1]
+	d.do("$ paddock get --from " + backup + " " + last + "\n" + last)
+}
+
+// A recovered container keeps its own membership when it gets the full ZOO_SERVERS again. So it continues to
+// serve, and the stale containers join it once they are wiped.
+func TestFailbackInContainers(t *testing.T) {
+	d := newDrill(t, buildProgram(t))
+	recoverZoo1(d)
+	d.write()
+	d.do(`$ docker compose stop zoo1
+$ rm zk1/alone zk1/conf/zoo.cfg
+$ docker compose start zoo1
+zk1$ paddock status
+…  ready  leader  …
+$ docker compose up -d
+zk2,zk3$ paddock status
+… a recovery has replaced …
+$ echo $?
+1
+$ lose 2 3
+$ docker compose up -d`)
+	d.hosts = []int{1, 2, 3}
+	d.write()
 }
 
 // takeRehearsalBack lets the voters hear the recovered standby.
@@ -251,8 +319,8 @@ func loseTwoVolumes(d *drill, heading string) {
 	d.follow(heading)
 }
 
-// recoverByMistake lets zoo1 go on alone while the others are only stopped.
-func recoverByMistake(d *drill, heading string) {
+// recoverZoo1 lets zoo1 continue alone while the others are only stopped.
+func recoverZoo1(d *drill) {
 	d.do("$ docker compose up -d")
 	d.write()
 	d.do(`$ docker compose stop zoo2
@@ -261,6 +329,10 @@ $ shrink_to_zoo1
 $ docker compose exec zoo1 paddock container recover --gone 2,3
 recovered…`)
 	d.hosts = []int{1}
+}
+
+func recoverByMistake(d *drill, heading string) {
+	recoverZoo1(d)
 	d.write().lost = true
 	d.do(`$ docker compose start zoo2
 $ docker compose start zoo3

@@ -110,7 +110,10 @@ func twoEnsembles(t *testing.T) *servertest.Ensemble {
 	must(0, os.WriteFile(file, []byte(listOfOne), 0o600))
 	e.Start(3)
 	write(e.Leader())
+	e.Stop(3) // or the others would wait for an operator
 	e.Start(1, 2)
+	e.Leader()
+	e.Start(3)
 	return e
 }
 

@@ -175,8 +175,10 @@ func findsSecondEnsemble(t *testing.T, whitelist string) {
 	write(t, file, strings.NewReplacer(all[0]+"\n", "", all[1]+"\n", "").Replace(read(t, file)))
 	e.Start(3)
 	create(t, connect(t, e.Addr(e.Leader())), 1, "/minority", 1, 0)
+	e.Stop(3) // or the others would wait for an operator
 	e.Start(1, 2)
 	create(t, connect(t, e.Addr(1)), 1, "/later", 1, 0)
+	e.Start(3)
 	leader := int(e.Server(1).Local().Health().Leader)
 
 	sides := map[int]string{leader: `\[1 2 3\]`, 3: `\[3\]`}
