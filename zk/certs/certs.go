@@ -3,7 +3,7 @@
 // Package certs gives the client of package zk the key and trust stores of the shell and the server:
 // PEM, PKCS#12 and JKS, or a key and its certificate in two PEM files.
 //
-// It verifies a server by the rules of Java (docs/security/certificates.md#what-a-chain-must-satisfy).
+// It verifies a server by the rules of Java (docs/security/certificates.md#certificate-validation).
 // Unlike crypto/tls, these enforce key usage and name constraints on subjects. New connections
 // use changed files after about two seconds, once they are whole and belong together.
 package certs

@@ -6,7 +6,7 @@
 // Load reports each mistake in a store with the file and the reason. A handshake
 // uses the stores as they were last loaded without a mistake, and a reload does
 // not touch open connections. Peers are verified by the rules of Java
-// (docs/security/certificates.md#what-a-chain-must-satisfy). No error and no log line
+// (docs/security/certificates.md#certificate-validation). No error and no log line
 // contains a password.
 package certs
 
