@@ -13,7 +13,7 @@ import (
 	"paddock/zk"
 )
 
-// Apache's server does not wait for an operator. It votes for the survivor, which has the later epoch.
+// Apache's server does not wait for an operator. It votes for the survivor, which must keep its data.
 func TestFailbackBesideApache(t *testing.T) {
 	if sutIsApache() {
 		t.Skip("Apache's server has no failback wait")
@@ -36,10 +36,6 @@ func TestFailbackBesideLastRelease(t *testing.T) {
 	if l := c.leader(); l != nil {
 		t.Fatalf("%v leads", l)
 	}
-	c.at(2).kill()
-	c.at(2).wipe()
-	c.at(2).run(earlier)
-	c.await(c.at(2), c.at(3))
 	c.keepSurvivor()
 }
 
@@ -74,12 +70,16 @@ func (c *cluster) failBack(second, third program) {
 	c.at(2).run(second)
 }
 
-// keepSurvivor wipes server 1, and checks that every server has the survivor's write.
+// keepSurvivor wipes the stale servers, and checks that every server has the survivor's write. Apache's server
+// needs that even if it has joined: it compares only zxids, and both sides may have used the same ones.
 func (c *cluster) keepSurvivor() {
 	c.at(1).kill()
-	c.at(1).wipe()
-	c.at(1).run(current)
-	c.await()
+	c.at(2).kill()
+	for _, s := range c.servers[:2] {
+		s.wipe()
+		s.start(s.kind)
+		c.await()
+	}
 	for _, s := range c.servers {
 		_, _, err := c.connectTo(s, sessionTimeout).Get(c.t.Context(), "/outage")
 		must(c.t, err)

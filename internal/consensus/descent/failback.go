@@ -15,13 +15,13 @@ import (
 // writes since the outage. The stale servers then abstain from elections until an operator has chosen a side
 // (docs/internals/decisions/0016-edited-lists-form-no-second-quorum.md#failback).
 
-// HeardSurvivor checks the latest card of another server, and reports whether that server is a survivor whose
+// UpdateSurvivor checks the latest card of another server, and reports whether that server is a survivor whose
 // data may be newer. isVoter says that this server lists it, and that it is a voter in its own list.
 // The result is always false once this server is synchronizing or serving.
 //
 // If this server cannot follow the survivor, it abstains until the survivor reports different data. Losing
 // the connection does not end the wait, because a failback restarts the survivor.
-func (c *Check) HeardSurvivor(from int64, isVoter bool) bool {
+func (c *Check) UpdateSurvivor(from int64, isVoter bool) bool {
 	_, wasWaiting := c.survivors[from]
 	delete(c.survivors, from)
 	card := c.server(from).card

@@ -17,13 +17,13 @@ type Proof struct {
 	Sessions bool
 }
 
-// Tail describes the transactions that a truncation would discard. No file records commits, so
+// Discarded describes the transactions that a truncation would discard. No file records commits, so
 // they may have been acknowledged even if both flags are false.
-type Tail struct {
+type Discarded struct {
 	// Count is their number. It is a lower bound if an epoch ended between the first of them and the newest snapshot.
 	Count int64
-	// Committed says that the files prove a commit: a snapshot includes one of them, a session that they
-	// created has also written, or they span more time than a leader lasts without a quorum.
+	// Committed says that the files prove a commit: a snapshot includes one of them, they create a
+	// session that later writes, or they span more time than a leader lasts without a quorum.
 	Committed bool
 	// LikelyAcknowledged says that one session kept writing for longer than burstTime. Most clients do that
 	// only if they get responses.
@@ -34,10 +34,10 @@ type Tail struct {
 // It only selects the level of a log message.
 const burstTime = 100 * time.Millisecond
 
-// TailFrom describes the transactions from z on. It skips the logs before the newest snapshot, so it
+// InspectDiscarded describes the transactions from z on. It skips the logs before the newest snapshot, so it
 // takes no longer than a replay.
-func (s *Store) TailFrom(z proto.Zxid, by Proof) Tail {
-	scan := tailScan{by: by, last: z - 1, opened: map[int64]bool{}, firstWrite: map[int64]int64{}}
+func (s *Store) InspectDiscarded(z proto.Zxid, by Proof) Discarded {
+	scan := discardScan{by: by, last: z - 1, opened: map[int64]bool{}, firstWrite: map[int64]int64{}}
 	newest, _, _ := s.LastSnapshot()
 	if newest >= z {
 		scan.Committed = true
@@ -47,19 +47,19 @@ func (s *Store) TailFrom(z proto.Zxid, by Proof) Tail {
 	for _, f := range (Plan{Logs: logs}).From(max(z, newest)) {
 		s.readLog(f.Path, scan.add) // an unreadable log only weakens the result
 	}
-	return scan.Tail
+	return scan.Discarded
 }
 
-type tailScan struct {
-	Tail
+type discardScan struct {
+	Discarded
 	by         Proof
 	last       proto.Zxid      // the last transaction that was counted
-	epochStart proto.Txn       // the tail's first transaction in the current epoch
+	epochStart proto.Txn       // the first discarded transaction in the current epoch
 	opened     map[int64]bool  // the sessions whose next write proves a commit
 	firstWrite map[int64]int64 // by session, in ms
 }
 
-func (s *tailScan) countUpTo(z proto.Zxid) {
+func (s *discardScan) countUpTo(z proto.Zxid) {
 	if z.Epoch() == s.last.Epoch() {
 		s.Count += int64(z - s.last)
 	} else {
@@ -68,7 +68,7 @@ func (s *tailScan) countUpTo(z proto.Zxid) {
 	s.last = z
 }
 
-func (s *tailScan) add(e Entry) error {
+func (s *discardScan) add(e Entry) error {
 	if e.Zxid <= s.last {
 		return nil
 	}

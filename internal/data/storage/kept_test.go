@@ -158,7 +158,7 @@ func TestKeptFilesYieldToTheLog(t *testing.T) {
 	appendTxns(t, s, 111, 10)
 }
 
-func TestTailFrom(t *testing.T) {
+func TestInspectDiscarded(t *testing.T) {
 	write := func(session, ms int64) proto.Txn {
 		return proto.Txn{Session: session, Cxid: 1, Time: ms, Type: proto.OpDelete, Body: &proto.DeleteTxn{Path: "/a"}}
 	}
@@ -188,8 +188,8 @@ func TestTailFrom(t *testing.T) {
 		if c.snapshot {
 			writeSnapshot(t, s, 2)
 		}
-		want := Tail{Count: int64(len(c.txns)), Committed: c.committed, LikelyAcknowledged: c.likely}
-		if got := s.TailFrom(2, Proof{Within: time.Second, Sessions: !c.upgrades}); got != want {
+		want := Discarded{Count: int64(len(c.txns)), Committed: c.committed, LikelyAcknowledged: c.likely}
+		if got := s.InspectDiscarded(2, Proof{Within: time.Second, Sessions: !c.upgrades}); got != want {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}

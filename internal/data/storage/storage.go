@@ -133,8 +133,8 @@ type Recovered struct {
 	Txns        int        // replayed
 
 	OldestLog File // zero without a log
-	// DiffersFrom is the zxid from which the tree has not matched its digests, or 0. The Sink's owner sets it.
-	DiffersFrom proto.Zxid
+	// FirstMismatch is the zxid from which the tree has not matched its digests, or 0. The Sink's owner sets it.
+	FirstMismatch proto.Zxid
 
 	TornFile   string // log whose torn tail was removed; "" = none
 	TornOffset int64  // its size now
@@ -151,7 +151,7 @@ type Recovered struct {
 // show that gap, because an epoch may end anywhere. But the very first logged transaction then has the wrong digest.
 func (r Recovered) CheckMissingLog() error {
 	first := r.OldestLog.Zxid
-	if first.Epoch() <= r.ContentZxid.Epoch() || r.DiffersFrom != first {
+	if first.Epoch() <= r.ContentZxid.Epoch() || r.FirstMismatch != first {
 		return nil
 	}
 	return &GapError{

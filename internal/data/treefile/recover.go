@@ -50,7 +50,7 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 		return rec, err
 	}
 	if s.differs != nil {
-		rec.DiffersFrom = s.differsFrom
+		rec.FirstMismatch = s.firstMismatch
 		log.Error("the tree differs from what its digest says: it was changed by other software, or is damaged", s.differs...)
 	}
 	load.Done(max(rec.LastZxid, rec.ContentZxid))
@@ -80,7 +80,7 @@ type sink struct {
 	from    proto.Zxid // digests are compared from here on
 	differs []any      // log attributes of the first mismatch since the last match
 
-	differsFrom proto.Zxid // of that mismatch
+	firstMismatch proto.Zxid // of that mismatch
 }
 
 func (s *sink) Reset() {
@@ -123,7 +123,7 @@ func (s *sink) compare(zxid proto.Zxid, want uint64) {
 	if got := s.View().Digest(); got == want {
 		s.differs = nil
 	} else if s.differs == nil {
-		s.differsFrom = zxid
+		s.firstMismatch = zxid
 		s.differs = []any{"zxid", zxid, "digest", fmt.Sprintf("%#x", got), "want", fmt.Sprintf("%#x", want)}
 	}
 }

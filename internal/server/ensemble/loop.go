@@ -111,7 +111,7 @@ func (l *loop) handle(event zab.Event) {
 	case zab.LinkUp:
 		if ev.Link == l.dialing {
 			l.dialing = 0
-			l.noteConnected(nil)
+			l.noteLeaderReachable(nil)
 		} else if ev.Dialed {
 			return // a later dial has closed it
 		}
@@ -119,7 +119,7 @@ func (l *loop) handle(event zab.Event) {
 		if leader := l.unjoined.Load(); leader != nil && ev.Link == l.dialing {
 			l.noteDial(leader.Sid, ev.Err)
 		} else if ev.Link == l.dialed {
-			l.noteConnected(ev.Err)
+			l.noteLeaderReachable(ev.Err)
 		}
 		if ev.Link == l.dialing {
 			l.dialing, event = 0, zab.LinkDown{Err: ev.Err}

@@ -165,9 +165,9 @@ func (n *node) noteDial(sid int64, err error) {
 
 const leaderReached = "it is the elected leader and is reachable, but has not admitted this server yet"
 
-// noteConnected records that the leader has accepted this server's connection, so the network is not the
+// noteLeaderReachable records that the leader has accepted this server's connection, so the network is not the
 // problem. err is nil until that connection ends.
-func (n *node) noteConnected(err error) {
+func (n *node) noteLeaderReachable(err error) {
 	if leader := n.unjoined.Load(); leader != nil {
 		n.unjoined.Store(&Missing{leader.Sid, leaderReached, err})
 	}

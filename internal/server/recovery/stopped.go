@@ -230,7 +230,7 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 		s.describe(former),
 		fmt.Sprintf("The voters %v go on with the newest data among them, once all of them run. Later writes are lost, and all sessions end.", list.Voters()),
 		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it.", gone.ids()),
-		"To bring them back: back up both sides, move their version-2 directories away, have the survivors running as voters, " +
+		"To bring them back: back up both sides, move the lost servers' version-2 directories away, have the survivors running as voters, " +
 			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",
 	}
 	for _, m := range leftOut(former, list) {

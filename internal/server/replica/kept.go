@@ -30,7 +30,7 @@ func (s *Snapshotter) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 	v.Close()
 	var kept keeping
 	if applied {
-		kept = s.keep("the leader lacks the transactions after "+z.String(), s.tailFrom(z+1), z)
+		kept = s.keep("the leader lacks the transactions after "+z.String(), s.inspectDiscarded(z+1), z)
 	}
 	last, err = s.store.Truncate(z)
 	if applied && !storage.Refused(err) {
@@ -95,15 +95,15 @@ func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
 	if lost == nil {
 		return false
 	}
-	var tail storage.Tail
+	var discarded storage.Discarded
 	switch lost.from {
 	case storage.Latest: // no transaction is known to be missing
 	case 0: // the whole tree was wrong
-		tail.Committed = true
+		discarded.Committed = true
 	default:
-		tail = s.tailFrom(lost.from)
+		discarded = s.inspectDiscarded(lost.from)
 	}
-	kept := s.keep(lost.why, tail, cut)
+	kept := s.keep(lost.why, discarded, cut)
 	if lost.tree != nil && kept.Dirs != nil { // the old history is still the one on disk, so its snapshot may join it
 		// With Dirs, kept.err is only about the removal of older histories, so it must not cost the tree.
 		err := lost.tree.Publish(lost.zxid)
@@ -121,29 +121,29 @@ func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
 // Publish is staged.Publish for a restore, which keeps the old files.
 func (s *Snapshotter) Publish(staged *Staged, z proto.Zxid) error {
 	defer s.Hold()()
-	s.report(s.keep(storage.WhyRestored, storage.Tail{Committed: true}, storage.Latest))
+	s.report(s.keep(storage.WhyRestored, storage.Discarded{Committed: true}, storage.Latest))
 	return staged.Publish(z)
 }
 
-// tailFrom is Store.TailFrom, plus the commits that this process has seen.
-func (s *Snapshotter) tailFrom(z proto.Zxid) storage.Tail {
-	tail := s.store.TailFrom(z, s.opt.Proof)
-	tail.Committed = tail.Committed || int64(z) <= s.served.Load()
-	return tail
+// inspectDiscarded is Store.InspectDiscarded, plus the commits that this process has seen.
+func (s *Snapshotter) inspectDiscarded(z proto.Zxid) storage.Discarded {
+	discarded := s.store.InspectDiscarded(z, s.opt.Proof)
+	discarded.Committed = discarded.Committed || int64(z) <= s.served.Load()
+	return discarded
 }
 
 // keeping is the result of Store.Keep. A failure stops nothing: the ensemble needs this server more
 // than its past.
 type keeping struct {
 	storage.ReplacedData
-	tail storage.Tail
-	err  error
+	discarded storage.Discarded
+	err       error
 }
 
-func (s *Snapshotter) keep(why string, tail storage.Tail, cut proto.Zxid) keeping {
-	kept, err := s.store.Keep(why, tail.Committed, cut)
-	kept.Why, kept.Committed = why, tail.Committed
-	return keeping{kept, tail, err}
+func (s *Snapshotter) keep(why string, discarded storage.Discarded, cut proto.Zxid) keeping {
+	kept, err := s.store.Keep(why, discarded.Committed, cut)
+	kept.Why, kept.Committed = why, discarded.Committed
+	return keeping{kept, discarded, err}
 }
 
 // report tells the operator that a history is given up.
@@ -152,14 +152,14 @@ func (s *Snapshotter) report(kept keeping) {
 	switch {
 	case kept.Committed:
 		level, text = slog.LevelWarn, "this server gives up committed data"
-	case kept.tail.LikelyAcknowledged:
+	case kept.discarded.LikelyAcknowledged:
 		level, text = slog.LevelWarn, "this server discards writes that may have been acknowledged"
-	case kept.tail.Count > 0:
+	case kept.discarded.Count > 0:
 		text = "this server discards transactions that the leader lacks, as is normal after a leader failure"
 	}
 	args := []any{"why", kept.Why, "last", kept.Zxid}
-	if kept.tail.Count > 0 {
-		args = append(args, "transactions", kept.tail.Count)
+	if kept.discarded.Count > 0 {
+		args = append(args, "transactions", kept.discarded.Count)
 	}
 	if kept.Dirs == nil {
 		text += ", and cannot keep the old files"

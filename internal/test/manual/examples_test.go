@@ -57,7 +57,7 @@ var (
 	timedPages = []string{"docs/operate/ensembles.md", "docs/operate/production.md", "docs/operate/top.md", "docs/security/security.md"}
 
 	// buildingPages compile programs of their own.
-	buildingPages = []string{"docs/develop/clients.md", "docs/develop/zktest.md", "docs/security/schemes.md", "docs/start/tutorial.md"}
+	buildingPages = []string{"docs/develop/clients.md", "docs/develop/zktest.md", "docs/security/schemes.md"}
 )
 
 // The examples run the program, so they use real sockets, files and time.
