@@ -90,7 +90,7 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data.",
 		"This server may have writes that the recovered ensemble lacks, so first save them with paddock backup --uncommitted.",
 		"To join the recovered ensemble, stop this server, move its version-2 directories away, and add it there as a new member. " +
-			"Wait until it is ready before you start another empty server.",
+			"Its server list must name the survivors as voters. Wait until it is ready before you start another empty server.",
 	}
 }
 

@@ -33,9 +33,9 @@ func ExplainFailback(staleID int64, stale Card, survivorID int64, survivor Card)
 		survivorID, staleID, describeSide(survivorID, survivor), describeSide(staleID, stale))
 	return text, []string{
 		"Each side may have writes that the other lacks, so first back up both with paddock backup --uncommitted.",
-		fmt.Sprintf("To keep the data of server %[1]d, stop server %[2]d and all servers that share its lineage, and move their version-2 directories away; "+
+		fmt.Sprintf("To keep the data of server %[1]d, stop server %[2]d and all servers that have the same data, and move their version-2 directories away; "+
 			"then start them one at a time, with server %[1]d running and listed as a voter.", survivorID, staleID),
-		fmt.Sprintf("To keep the data of server %[2]d, stop server %[1]d and all servers that share its lineage, and move their version-2 directories away; "+
+		fmt.Sprintf("To keep the data of server %[2]d, stop server %[1]d and all servers that have the same data, and move their version-2 directories away; "+
 			"then restart the remaining servers, and start the wiped ones last, with the full server list.", survivorID, staleID),
 	}
 }
