@@ -54,6 +54,10 @@ func (t *steadyTrial) measure(s *system, name string) ([]string, error) {
 	}
 	for i, srv := range s.servers {
 		part := &steadyPart{dir: fmt.Sprint("/steady/", i), znodes: steadyZnodes / len(s.servers), leader: leader}
+		part.refilled = part.znodes / 2
+		if name == "znodes" || name == "large" { // these leaks take what others delete, so a large batch may be refused
+			part.refilled = part.znodes / 10
+		}
 		if err := part.fill(srv); err != nil {
 			return nil, errors.Join(fmt.Errorf("filling the steady application: %w", err), stop())
 		}
@@ -101,10 +105,11 @@ func hasRefused(srv *server) bool {
 // A steadyPart is the client of the steady application on one member. It keeps a queue of znodes, and watches each.
 type steadyPart struct {
 	*client
-	dir    string
-	znodes int
-	oldest int
-	leader *server
+	dir      string
+	znodes   int
+	refilled int // znodes in each refill
+	oldest   int
+	leader   *server
 
 	replaced, refills int
 	nextRefill        time.Duration
@@ -155,18 +160,17 @@ func (p *steadyPart) step() error {
 	return p.refill()
 }
 
-// refill deletes the older half of the znodes, waits, and creates as many.
+// refill deletes the oldest znodes, waits, and creates as many.
 func (p *steadyPart) refill() error {
-	half := p.znodes / 2
 	remove := func(b buffer, n int) buffer { return b.delete(1, p.path(n)) }
-	if err := p.each(p.oldest, half, remove, 1); err != nil {
-		return fmt.Errorf("the steady application deletes half of %s: %w", p.dir, err)
+	if err := p.each(p.oldest, p.refilled, remove, 1); err != nil {
+		return fmt.Errorf("the steady application deletes from %s: %w", p.dir, err)
 	}
 	time.Sleep(refillAfter)
-	if err := p.each(p.oldest+p.znodes, half, p.add, 2); err != nil {
+	if err := p.each(p.oldest+p.znodes, p.refilled, p.add, 2); err != nil {
 		return fmt.Errorf("the steady application refills %s: %w", p.dir, err)
 	}
-	p.oldest += half
+	p.oldest += p.refilled
 	p.refills++
 	return nil
 }

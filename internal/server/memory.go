@@ -98,7 +98,6 @@ func (m *memoryMonitor) run() {
 	defer tick.Stop()
 	for {
 		m.updatePolicy()
-		m.account.Growth().Expire(time.Now())
 		m.report()
 		m.account.Shed()
 		m.tree.Trim()
@@ -153,7 +152,7 @@ func (m *memoryMonitor) report() {
 			"percent", total*100/max(policy.Limit, 1), "limit", policy.Limit,
 			"refused", refused, "lastRefused", m.account.LastRefused(),
 			"treeBytes", use.Tree, "watchBytes", use.Watches, "sessionBytes", use.Sessions,
-			"connectionBytes", use.Connections, "reservedBytes", use.Reserved, "learnerBytes", use.Learner,
+			"connectionBytes", use.Connections, "learnerBytes", use.Learner,
 			"znodes", m.topZnodes(), "watches", m.watchers(), "sessions", m.hosts())
 	case !m.warnedAt.IsZero():
 		m.warnedAt, m.warnedStage = time.Time{}, 0
@@ -167,11 +166,7 @@ func (m *memoryMonitor) advice(policy datalimit.Policy, use datalimit.Use) strin
 			"delete what has leaked, or set memory.dataLimit to what the data may take",
 			m.planned().Bytes>>20, m.planned().Source)
 	}
-	advice := "delete what has leaked, or raise memory.dataLimit and the server's memory"
-	if use.Reserved > 0 {
-		advice += ". What other subtrees have deleted stays reserved for them, until their top znodes are deleted too"
-	}
-	return advice
+	return "delete what has leaked, or raise memory.dataLimit and the server's memory"
 }
 
 func describeHeld(h pipeline.Held) string {

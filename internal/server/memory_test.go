@@ -144,31 +144,6 @@ func TestLeakLeavesTheWatchesOfALearner(t *testing.T) {
 	}
 }
 
-// TestReservedMemoryExpires: an application has deleted its data for good.
-func TestReservedMemoryExpires(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		s := servertest.Start(t, servertest.Options{Settings: map[string]string{"memory.dataLimit": "1M"}})
-		c := servertest.Connect(t, s.Addr())
-		mustCreate(t, c, "/old")
-		if _, err := c.Create(t.Context(), "/old/data", make([]byte, 500_000), zk.OpenACL, 0); err != nil {
-			t.Fatal(err)
-		}
-		fillJobs(t, c, 100)
-		time.Sleep(time.Minute)
-		if err := c.Delete(t.Context(), "/old/data", -1); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(9 * time.Minute)
-		if n := fillJobs(t, c, 10); n != 0 {
-			t.Errorf("%d znodes are allowed in the reserved memory", n)
-		}
-		time.Sleep(2 * time.Minute)
-		if n := fillJobs(t, c, 10); n != 10 || len(s.Log.Lines(shortOfMemory, "reservedBytes=50")) == 0 {
-			t.Errorf("later, %d znodes are allowed: %s", n, &s.Log)
-		}
-	})
-}
-
 // TestTreeAboveTheDataLimit: a member takes a tree above its limit from the log, from a snapshot and from the
 // leader. The automatic limit then leaves a little room, which a leak cannot take.
 func TestTreeAboveTheDataLimit(t *testing.T) {

@@ -4,8 +4,7 @@
 // (docs/internals/decisions/0022-growth-is-refused-before-memory-ends.md).
 //
 // One rule holds for a subtree, for the watches of a client and for the sessions of a host. Each may get back what it
-// has held during the shortage. Beyond that, it may grow by as much as it leaves free. What a subtree deletes beside a
-// leak is not free: it stays reserved for that subtree.
+// has held during the shortage. Beyond that, it may grow by as much as it leaves free.
 //
 // The package has no clock or goroutine. Its callers count the bytes, and ask before they add some. They never ask
 // about what is committed.
@@ -18,7 +17,6 @@ type Use struct {
 
 	Ephemeral int64 // the part of Tree that Size.Ephemeral describes
 	TreeGrown int64 // see Growth.Grown
-	Reserved  int64 // see Growth.Reserved
 	Learner   int64 // the highest Local of this server's learners
 }
 
@@ -32,6 +30,10 @@ func (u Use) Local() int64 { return u.Watches + u.clients() }
 func (u Use) Fullest() int64 { return u.Tree + u.mostLocal() }
 
 func (u Use) mostLocal() int64 { return max(u.Local(), u.Learner) }
+
+// withDeleted is Total with the tree counted as at least its size when the shortage began. It applies to new watches
+// and sessions, so that a leak of those cannot take the memory of znodes that are about to be recreated.
+func (u Use) withDeleted() int64 { return u.Total() + max(0, -u.TreeGrown) }
 
 func (u Use) clients() int64 { return u.Sessions + u.Connections }
 
@@ -67,6 +69,10 @@ func (r Refusal) String() string { return refusalNames[r] }
 
 // RefuseAt is the percentage of a bound below which nothing is refused.
 const RefuseAt = 90
+
+// regainUpTo is the percentage of the limit up to which a subtree may return to an earlier size. It stops short of
+// ephemeralShare, which leaves room for locks.
+const regainUpTo = 106
 
 // The shares that other kinds cannot take away, as fractions of the limit.
 const (
@@ -109,7 +115,8 @@ func (r room) judge(grown int64, growing, full Refusal) Refusal {
 // treeRoom ignores the clients as far as the memory allows, since those of one member should not stop the writes of
 // the whole ensemble. But a leak must not push the watches of any member out.
 func (p Policy) treeRoom(u Use) room {
-	return roomBelow(min(p.Limit, p.danger-u.mostLocal()), u.Tree+u.Reserved)
+	tree, member := roomBelow(p.Limit, u.Tree), roomBelow(p.danger, u.Fullest())
+	return room{min(tree.free, member.free), tree.plenty && member.plenty}
 }
 
 // Tight reports whether Write may refuse a write that leads to this use. If not, the caller need not find its Target.
@@ -125,15 +132,15 @@ type Target struct {
 
 // Write judges a write that adds bytes, and leads to the use after.
 func (p Policy) Write(after Use, to Target) Refusal {
-	reserve := p.Limit / ephemeralShare
-	// Not all that is deleted stays reserved, so this needs a bound too.
-	regains := to.Regains && after.Tree <= max(p.Limit+reserve, to.TreeMost)
+	// A leak may have taken what the subtree has deleted, so regaining needs a bound too.
+	bound := min(p.Limit*regainUpTo/100, p.danger-after.mostLocal())
+	regains := to.Regains && after.Tree <= max(bound, to.TreeMost)
 	if regains || !p.Tight(after) {
 		return None
 	}
 	r := p.treeRoom(after)
 	if to.Ephemeral {
-		r.free = max(r.free, -after.Ephemeral) + reserve // the other znodes cannot take the reserve
+		r.free = max(r.free, -after.Ephemeral) + p.Limit/ephemeralShare // other znodes cannot take this share
 		return r.judge(to.Grown.Ephemeral, GrowingZnode, AnyZnode)
 	}
 	return r.judge(to.Grown.All, GrowingZnode, AnyZnode)
@@ -146,11 +153,14 @@ type Holding struct {
 	Most  int64 // the most that it has been since then, or more
 }
 
-// watchRoom is what the tree had left of the limit when the shortage began. So the watches of a client that starts
-// again keep their room beside a leak of znodes.
+// watchBound is the Total up to which new and returning watches are accepted. Below the ceiling it ignores sessions
+// and the tree's growth, so that a restarted client gets its watches during a leak of either.
+func (p Policy) watchBound(u Use) int64 {
+	return min(p.watchLimit+max(0, u.TreeGrown)+u.clients(), p.ceiling)
+}
+
 func (p Policy) watchRoom(u Use, more int64) room {
-	bound := min(p.Limit+u.TreeGrown+u.clients(), p.ceiling)
-	return roomBelow(bound, u.Total()+u.Reserved+more).orShare(p.Limit/watchShare, u.Watches+more)
+	return roomBelow(p.watchBound(u), u.withDeleted()+more).orShare(p.Limit/watchShare, u.Watches+more)
 }
 
 // WatchesFit reports whether Watch allows more bytes to any client.
@@ -172,9 +182,7 @@ func (p Policy) Watch(u Use, more int64, of Holding) Refusal {
 }
 
 // Restore judges a watch of a setWatches. The client has had it before, and relies on it.
-func (p Policy) Restore(u Use, more int64) Refusal {
-	return p.watchUpTo(min(p.restoreUpTo+u.TreeGrown+u.clients(), p.ceiling), u, more)
-}
+func (p Policy) Restore(u Use, more int64) Refusal { return p.watchUpTo(p.watchBound(u), u, more) }
 
 func (p Policy) watchUpTo(bound int64, u Use, more int64) Refusal {
 	withinShare := u.Watches+more <= p.Limit/watchShare
@@ -203,7 +211,7 @@ func (p Policy) clientShare() int64 { return max(p.Limit/clientShare, leastClien
 // since only a client with a session can delete.
 func (p Policy) clientRoom(u Use) room {
 	bound := min(max(p.Limit, u.Tree+u.Watches)+max(p.Limit/4, leastClientReserve), p.ceiling)
-	return roomBelow(bound, u.Total()+u.Reserved).orShare(p.clientShare(), u.clients())
+	return roomBelow(bound, u.withDeleted()).orShare(p.clientShare(), u.clients())
 }
 
 // SessionsFit reports whether NewSession allows a session to any host.

@@ -16,7 +16,7 @@ var (
 // inMiB returns u, whose figures are MiB, in bytes.
 func inMiB(u Use) Use {
 	return Use{u.Tree * mib, u.Watches * mib, u.Sessions * mib, u.Connections * mib,
-		u.Ephemeral * mib, u.TreeGrown * mib, u.Reserved * mib, u.Learner * mib}
+		u.Ephemeral * mib, u.TreeGrown * mib, u.Learner * mib}
 }
 
 func TestWrite(t *testing.T) {
@@ -39,7 +39,9 @@ func TestWrite(t *testing.T) {
 		{"clients do not count", hundred, Use{Tree: 50, Watches: 60, Connections: 60}, grown(50), None},
 		{"unless they would have to go", small, Use{Tree: 90, Watches: 120}, grown(10), GrowingZnode},
 		{"the same on a learner", small, Use{Tree: 90, Watches: 1, Learner: 120}, grown(10), GrowingZnode},
-		{"what is reserved is not free", hundred, Use{Tree: 62, Reserved: 30}, grown(9), GrowingZnode},
+		{"below 90 % of danger", small, Use{Tree: 72, Watches: 120}, grown(50), None},
+		{"above it", small, Use{Tree: 74, Watches: 120}, grown(50), GrowingZnode},
+		{"regaining stops at danger", small, Use{Tree: 95, Watches: 120}, Target{Regains: true}, AnyZnode},
 		{"a lock beside a full tree", hundred, Use{Tree: 101, Ephemeral: 1}, lock(1), None},
 		{"a lock far above the limit", hundred, Use{Tree: 200, Ephemeral: 1}, lock(1), None},
 		{"a lock beside many steady ones", hundred, Use{Tree: 100, Ephemeral: 50}, lock(1), None},
@@ -77,7 +79,9 @@ func TestWatch(t *testing.T) {
 		{"some in the rest of the share", hundred, Use{Tree: 100, Watches: 11}, some, None, None},
 		{"some beside a leak of znodes", hundred, Use{Tree: 90, TreeGrown: 40, Watches: 30}, some, None, None},
 		{"some beside a leak of connections", small, Use{Tree: 10, Watches: 90, Connections: 87}, some, None, None},
-		{"some above the automatic limit", small, Use{Tree: 10, Watches: 180}, some, AnyWatch, None},
+		{"some above the automatic limit", small, Use{Tree: 10, Watches: 180}, some, None, None},
+		{"a leak at 90 % of the ceiling", small, Use{Tree: 10, Watches: 190}, leak, ManyWatches, None},
+		{"a leak after a delete", small, Use{Tree: 10, TreeGrown: -50, Watches: 140}, leak, ManyWatches, None},
 		{"few above the automatic limit", small, Use{Tree: 10, Watches: 180}, few, None, None},
 		{"few at the ceiling", small, Use{Tree: 10, Watches: 190, Connections: 8}, few, AnyWatch, AnyWatch},
 		{"a steady client at the ceiling", small, Use{Tree: 10, Watches: 198}, steady, None, AnyWatch},

@@ -3,10 +3,8 @@
 package datalimit
 
 import (
-	"math"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // A Size is the memory of some znodes, in bytes.
@@ -21,6 +19,8 @@ func (a Size) Plus(b Size) Size { return Size{a.All + b.All, a.Ephemeral + b.Eph
 // Minus returns the difference of two sizes.
 func (a Size) Minus(b Size) Size { return Size{a.All - b.All, a.Ephemeral - b.Ephemeral} }
 
+func (a Size) atMost(b Size) Size { return Size{min(a.All, b.All), min(a.Ephemeral, b.Ephemeral)} }
+
 // Growth knows whether memory is short, and by how much each subtree has grown since the shortage began. Every member
 // counts what it applies. So each can name a leak, and a new leader gives the leak no new allowance.
 //
@@ -28,7 +28,6 @@ func (a Size) Minus(b Size) Size { return Size{a.All - b.All, a.Ephemeral - b.Ep
 type Growth struct {
 	shortage atomic.Int64 // see Shortage
 	grown    atomic.Int64 // see Grown
-	reserved atomic.Int64 // see Reserved
 	dueAt    atomic.Int64 // the tree's bytes at which a shortage would begin, or 0
 
 	mu        sync.Mutex
@@ -36,42 +35,20 @@ type Growth struct {
 	others    Use  // all but the tree, as of the last Follow
 	tree      Size // as of the last Resize or Add
 	shortages int64
-	neededAt  time.Time // see Expire
 
 	// These describe the present shortage.
-	root       *subtree // nil without a shortage
-	subtrees   int      // below root
-	start      int64    // the tree's bytes at the beginning
-	startLocal int64    // Use.mostLocal then
-	inherited  int64
-	early      bool // only the planned memory is short
+	root      *subtree // nil without a shortage
+	subtrees  int      // below root
+	start     int64    // the tree's bytes at the beginning
+	inherited int64
+	early     bool // only the planned memory is short
 }
 
 // Shortage returns the number of the present shortage, or 0 if memory is not short. It takes no lock.
 func (g *Growth) Shortage() int64 { return g.shortage.Load() }
 
-// Grown returns by how many bytes the tree has grown during the shortage, with Reserved, or 0. It takes no lock.
+// Grown returns the net growth of the tree during the shortage, which may be negative. It takes no lock.
 func (g *Growth) Grown() int64 { return g.grown.Load() }
-
-// Reserved returns the bytes that subtrees have deleted beside a leak, of what they held when the shortage began. They
-// count as used, or the leak would take them. It takes no lock.
-func (g *Growth) Reserved() int64 { return g.reserved.Load() }
-
-// reservedFor is how long a shortage lasts that only reserved memory keeps up.
-const reservedFor = 10 * time.Minute
-
-// Expire ends such a shortage: the deletes were meant to make room. Its caller repeats the call.
-func (g *Growth) Expire(now time.Time) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	switch {
-	case g.Reserved() == 0 || g.policy.unplanned().Short(g.use(g.tree.All)):
-		g.neededAt = now
-	case now.Sub(g.neededAt) >= reservedFor:
-		g.end()
-		g.review()
-	}
-}
 
 // Follow takes the policy in force, and the use of all but the tree.
 func (g *Growth) Follow(p Policy, u Use) {
@@ -111,7 +88,6 @@ func (g *Growth) Reset() {
 // review begins or ends a shortage. One that only the planned memory has caused begins again near the limit.
 // Otherwise -Xmx would get a subtree refused for what it has grown long before.
 func (g *Growth) review() {
-	g.publish()
 	u, unplanned := g.use(g.tree.All), g.policy.unplanned()
 	switch {
 	case g.root == nil:
@@ -126,6 +102,11 @@ func (g *Growth) review() {
 		g.early = true
 	}
 	g.dueAt.Store(g.nextBeginning())
+	if g.early {
+		g.grown.Store(0)
+	} else {
+		g.grown.Store(g.root.bytes())
+	}
 }
 
 // nextBeginning returns the value for dueAt.
@@ -142,50 +123,20 @@ func (g *Growth) nextBeginning() int64 {
 func (g *Growth) begin(early bool) {
 	g.root, g.subtrees = new(subtree), 0
 	g.start, g.inherited = g.tree.All, g.persistent()
-	g.startLocal = g.others.mostLocal()
 	g.early = early
 	g.shortages++
 	g.shortage.Store(g.shortages)
-	g.publish()
 }
 
 func (g *Growth) end() {
 	g.root, g.subtrees = nil, 0
 	g.shortage.Store(0)
-	g.publish()
-}
-
-// publish updates Grown and Reserved. Without a leak, or once it is gone, nothing is reserved.
-func (g *Growth) publish() {
-	var reserved int64
-	switch slack := g.slack(); {
-	case g.root == nil || g.early:
-	case g.root.bytes() > slack:
-		reserved = g.root.reserved
-	case g.clientsLeak(slack):
-		reserved = max(0, -g.root.grown.All)
-	}
-	g.grown.Store(max(0, g.root.bytes()))
-	g.reserved.Store(reserved)
-}
-
-// clientsLeak reports whether watches or sessions have grown by more than slack, and beyond the share of the watches.
-// After a start every client is growth, and an operator's shell must not reserve what it deletes.
-func (g *Growth) clientsLeak(slack int64) bool {
-	local := g.others.mostLocal()
-	return local-g.startLocal > slack && local > g.policy.Limit/watchShare
-}
-
-// slack returns by how much a subtree may grow and still count as steady: an eighth of what was free at the beginning.
-func (g *Growth) slack() int64 {
-	u := g.others
-	u.Tree, u.Reserved = g.start, 0
-	return max(0, g.policy.treeRoom(u).free/8)
+	g.grown.Store(0)
 }
 
 func (g *Growth) use(tree int64) Use {
 	u := g.others
-	u.Tree, u.Reserved = tree, g.Reserved()
+	u.Tree = tree
 	return u
 }
 
@@ -233,30 +184,10 @@ func (g *Growth) Add(path string, change Size) {
 		}
 		line = append(line, child)
 	}
-	g.tree = g.tree.Plus(change) // or a Follow within the batch would miss both this and what was reserved for it
-	countUpwards(line, change)
-	settleDownwards(line, g.slack())
-	g.publish()
-	allowDownwards(line, g.policy.treeRoom(g.use(g.tree.All)), g.slack())
+	g.tree = g.tree.Plus(change)
+	countChange(line, change, g.policy.treeRoom(g.use(g.tree.All)))
 	if g.subtrees > mostSubtrees {
 		g.subtrees = g.root.prune(mostSubtrees / 2)
-	}
-}
-
-// Remove follows the Add that counts the delete of a znode. What was reserved for that znode passes to its parent, or
-// is free if the parent is growing. So the old znodes of a queue reserve nothing, and a deleteall makes room.
-func (g *Growth) Remove(path string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	line := append(make([]*subtree, 0, mostLevels+1), g.root)
-	for prefix, name := range Levels(path) {
-		s := line[len(line)-1].child(name)
-		line = append(line, s)
-		if s != nil && prefix == path && s.claim > 0 {
-			line[len(line)-2].reserveFor(s, 0)
-			countUpwards(line[:len(line)-1], Size{})
-			g.publish()
-		}
 	}
 }
 
@@ -265,8 +196,8 @@ func (g *Growth) Remove(path string) {
 //
 // The blame lies halfway between the ancestor that has grown most and the one that has grown least. So a leak has the
 // full blame. A leak that is spread over many directories has half of it. Neither counts for a neighbour under a common
-// parent, which finds room when the leak has stopped. Within a steady subtree, or a steady tree, data only moves: no
-// part has more blame than the whole.
+// parent, which finds room when the leak has stopped. No subtree is blamed for more than the net growth of any
+// ancestor, the root included, so moving data is not growth.
 func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -276,11 +207,8 @@ func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 	}
 	blames := make([]Size, 0, mostLevels+1) // of the root, and of each ancestor
 	blames = append(blames, s.growth().Plus(pending("")))
-	most, grown := int64(math.MaxInt64), blames[0]
+	capped := blames[0]
 	for prefix, name := range Levels(path) {
-		if s == nil || !s.growing {
-			most = min(most, grown.All)
-		}
 		isAncestor := len(prefix) < len(path)
 		child := s.child(name)
 		if isAncestor || len(blames) == 1 { // a znode is no neighbour of its siblings, unless it is a top znode
@@ -290,10 +218,11 @@ func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 			}
 		}
 		s = child
-		grown = s.growth().Plus(pending(prefix))
+		grown := s.growth().Plus(pending(prefix))
 		to.Regains = to.Regains || grown.All <= s.allowance()
 		if isAncestor {
-			blames = append(blames, Size{min(most, grown.All), grown.Ephemeral})
+			capped = capped.atMost(grown)
+			blames = append(blames, capped)
 		}
 	}
 	if len(blames) == 1 { // a top znode is the neighbour of all others
@@ -309,7 +238,7 @@ func (g *Growth) Target(path string, pending func(subtree string) Size) Target {
 func halfway(sizes []Size) Size {
 	least, most := sizes[0], sizes[0]
 	for _, s := range sizes {
-		least = Size{min(least.All, s.All), min(least.Ephemeral, s.Ephemeral)}
+		least = least.atMost(s)
 		most = Size{max(most.All, s.All), max(most.Ephemeral, s.Ephemeral)}
 	}
 	return Size{(max(0, least.All) + max(0, most.All)) / 2, (max(0, least.Ephemeral) + max(0, most.Ephemeral)) / 2}

@@ -7,28 +7,29 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
-// A member applies the writes that it allows, in a container of 256 MiB.
+// A member applies the writes that it allows.
 type member struct {
 	growth  Growth
 	setting int64
 	planned int64
 	policy  Policy
 	tree    int64
+	memory  int64
+	clients Use
 }
 
 func start(setting, tree int64) *member {
-	m := &member{setting: setting, tree: tree}
+	m := &member{setting: setting, memory: 256 * mib, tree: tree}
 	m.growth.Resize(Size{All: tree})
 	m.follow()
 	return m
 }
 
 func (m *member) follow() {
-	m.policy = New(Settings{Limit: m.setting, Memory: 256 * mib, Planned: m.planned, Inherited: m.growth.Inherited()})
-	m.growth.Follow(m.policy, Use{})
+	m.policy = New(Settings{Limit: m.setting, Memory: m.memory, Planned: m.planned, Inherited: m.growth.Inherited()})
+	m.growth.Follow(m.policy, m.clients)
 }
 
 func (m *member) apply(path string, bytes int64) {
@@ -39,17 +40,21 @@ func (m *member) apply(path string, bytes int64) {
 
 func (m *member) write(path string, bytes int64) bool {
 	to := m.growth.Target(path, func(string) Size { return Size{All: bytes} })
-	allowed := m.policy.Write(Use{Tree: m.tree + bytes, Reserved: m.growth.Reserved()}, to) == None
+	after := m.use()
+	after.Tree += bytes
+	allowed := m.policy.Write(after, to) == None
 	if allowed {
 		m.apply(path, bytes)
 	}
 	return allowed
 }
 
-func (m *member) remove(path string, bytes int64) {
-	m.apply(path, -bytes)
-	m.growth.Remove(path)
-	m.growth.Resize(Size{All: m.tree})
+func (m *member) remove(path string, bytes int64) { m.apply(path, -bytes) }
+
+func (m *member) use() Use {
+	u := m.clients
+	u.Tree, u.TreeGrown = m.tree, m.growth.Grown()
+	return u
 }
 
 // leak creates znodes of 1 KiB until one is refused. Their paths are format with a number.
@@ -84,103 +89,20 @@ func TestSteadySubtreeBesideALeak(t *testing.T) {
 	}
 }
 
-// The steady application deletes a third of the limit, at once or while the leak tries again, and creates as much.
-func TestDeletedMemoryStaysReserved(t *testing.T) {
-	const znodes, size = 900, 40 << 10
-	for _, tc := range []struct{ leak, steady string }{
-		{"/reports/jobs/%d", "/kafka"},
-		{"/apps/reports/%d", "/apps/kafka"},
-		{"/a/b/c/d/reports/%d", "/a/b/c/d/kafka"},
-		{"/reports/%d/state", "/kafka"},
-		{"/job%d", "/kafka"},
-		{"/job%d/state", "/kafka"},
-		{"/apps/job%d", "/apps/kafka"},
-	} {
-		for _, leakEvery := range []int{1, znodes} {
-			t.Run(fmt.Sprint(tc.leak, ",", leakEvery), func(t *testing.T) {
-				m := start(100*mib, 80*mib)
-				for n := range 3 << 10 { // the leak has not been refused yet
-					m.write(fmt.Sprintf(tc.leak, n), 1<<10)
-				}
-				for n := 1; n <= znodes; n++ {
-					m.remove(fmt.Sprint(tc.steady, "/old/", n), size)
-					if n%leakEvery == 0 {
-						m.leak(tc.leak)
-					}
-				}
-				m.growth.Accept() // a new leader
-				m.leak(tc.leak)
-				if first := m.growth.Growers(1)[0]; first.Name == "kafka" || strings.Contains(first.Path, "kafka") {
-					t.Errorf("the report blames %v", first)
-				}
-				for n := range znodes {
-					if !m.write(fmt.Sprint(tc.steady, "/new/", n), size) {
-						t.Fatalf("create %d is refused, with a tree of %d MiB", n, m.tree/mib)
-					}
-				}
-				if m.tree > 100*mib || m.growth.Reserved() != 0 {
-					t.Errorf("the tree has %d MiB, and %d bytes are reserved", m.tree/mib, m.growth.Reserved())
-				}
-			})
+func TestDeleteMakesRoomAtOnce(t *testing.T) {
+	for _, old := range []string{"/other/old", "/app/log/old", "/app/parts/old"} {
+		for _, size := range []int64{10 << 10, 5 * mib, 50 * mib} {
+			m := start(100*mib, 80*mib)
+			m.leak("/app/parts/%d")
+			m.remove(old, size)
+			if !m.write("/app/parts/next", min(size, 5*mib)) {
+				t.Errorf("deleting %d bytes of %s makes no room", size, old)
+			}
 		}
 	}
 }
 
-func TestLeakOfClientsTakesNothingThatTheTreeFrees(t *testing.T) {
-	m := start(Automatic, 100*mib)
-	m.growth.Follow(m.policy, Use{Connections: 35 * mib})
-	leaked := Use{Watches: 52 * mib, Connections: 36 * mib}
-	m.growth.Follow(m.policy, leaked)
-	m.remove("/kafka/old", 80*mib)
-	leaked.Tree, leaked.Reserved = m.tree, m.growth.Reserved()
-	leak := Holding{50 * mib, 50 * mib, 50 * mib}
-	if w, s := m.policy.Watch(leaked, 140, leak), m.policy.NewSession(leaked, leak); w == None || s == None {
-		t.Errorf("the leak gets %v for a watch and %v for a session", w, s)
-	}
-	m.growth.Follow(m.policy, Use{Connections: 35 * mib})
-	if m.growth.Reserved() != 0 || m.growth.Shortage() != 0 {
-		t.Errorf("after the leak, %d bytes are reserved", m.growth.Reserved())
-	}
-}
-
-func TestShortageOutlastsABatchThatRegains(t *testing.T) {
-	m := start(100*mib, 80*mib)
-	m.leak("/reports/%d")
-	m.remove("/kafka/old", 40*mib)
-	m.growth.Add("/kafka/new", Size{All: 40 * mib})
-	m.follow()
-	if m.growth.Shortage() != 1 {
-		t.Error("the shortage has ended, and with it the leak's blame")
-	}
-}
-
-func TestReservedMemoryBecomesFree(t *testing.T) {
-	expire := func(after time.Duration) func(*member) {
-		return func(m *member) { m.growth.Expire(time.Time{}.Add(after)) }
-	}
-	for _, tc := range []struct {
-		name string
-		step func(*member)
-		free bool
-	}{
-		{"too early", expire(reservedFor - time.Second), false},
-		{"nobody has needed it", expire(reservedFor), true},
-		{"the subtree is gone", func(m *member) { m.remove("/old", 0) }, true},
-		{"the leak is gone", func(m *member) { m.remove("/reports/all", 20*mib) }, true},
-		{"a higher limit", func(m *member) { m.setting = 130 * mib; m.follow() }, true},
-	} {
-		m := start(100*mib, 80*mib)
-		m.leak("/reports/%d")
-		m.remove("/old/data", 40*mib)
-		tc.step(m)
-		if got := m.write("/new/data", 20*mib); got != tc.free {
-			t.Errorf("%s: the write passes: %v", tc.name, got)
-		}
-	}
-}
-
-// A queue that has grown and then only replaces its entries, each with a child, must not pile up claims.
-func TestQueueReservesNothing(t *testing.T) {
+func TestGrownQueueReplacesItsEntries(t *testing.T) {
 	m := start(100*mib, 80*mib)
 	m.write("/queue/first", 5*mib)
 	m.leak("/reports/%d")
@@ -188,11 +110,8 @@ func TestQueueReservesNothing(t *testing.T) {
 		m.remove(fmt.Sprint("/queue/old", n, "/data"), 5000)
 		m.remove(fmt.Sprint("/queue/old", n), 100)
 		if !m.write(fmt.Sprint("/queue/new", n), 100) || !m.write(fmt.Sprint("/queue/new", n, "/data"), 5000) {
-			t.Fatalf("entry %d is refused, with %d bytes reserved", n, m.growth.Reserved())
+			t.Fatalf("entry %d is refused", n)
 		}
-	}
-	if m.growth.Reserved() != 0 {
-		t.Errorf("%d bytes are reserved", m.growth.Reserved())
 	}
 }
 
@@ -375,20 +294,10 @@ func TestMovingAfterALeakIsGone(t *testing.T) {
 		}
 		for n := range 3000 {
 			if !m.write(fmt.Sprint(tc.to, "/", n), 10<<10) {
-				t.Errorf("step %d to %s is refused, with %d bytes reserved", n, tc.to, m.growth.Reserved())
+				t.Errorf("step %d to %s is refused", n, tc.to)
 				break
 			}
 			m.remove(fmt.Sprint(tc.from, "/", n), 10<<10)
 		}
-	}
-}
-
-// A server starts without clients, so all that connect are growth. The operator's shell is one of them.
-func TestFewClientsAreNoLeak(t *testing.T) {
-	m := start(100*mib, 102*mib)
-	m.growth.Follow(m.policy, Use{Connections: ConnectionBytes})
-	m.remove("/old", 20*mib)
-	if !m.write("/new/data", mib) {
-		t.Errorf("the delete has made no room, and %d bytes are reserved", m.growth.Reserved())
 	}
 }

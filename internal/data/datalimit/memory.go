@@ -39,9 +39,9 @@ type Policy struct {
 	Limit    int64 // 0 is off
 	WarnFrom int64 // the use at which a shortage begins; 0 is never
 
-	restoreUpTo int64 // the use up to which clients get back the watches that they had
-	ceiling     int64 // the use up to which anything may grow
-	danger      int64 // a little more, for those that do not grow
+	watchLimit int64 // memory.dataLimit if it is set, or else the ceiling
+	ceiling    int64 // the use up to which anything may grow
+	danger     int64 // a little more, for those that do not grow
 }
 
 // Settings are what a Policy follows from, in bytes.
@@ -54,9 +54,9 @@ type Settings struct {
 
 // New returns the policy for the settings.
 func New(s Settings) Policy {
-	p := Policy{Limit: s.Limit, restoreUpTo: s.Limit, ceiling: unbounded}
+	p := Policy{Limit: s.Limit, watchLimit: s.Limit, ceiling: unbounded}
 	if s.Limit == Automatic {
-		p.Limit, p.restoreUpTo = automatic(s), Ceiling(s.Memory)
+		p.Limit, p.watchLimit = automatic(s), Ceiling(s.Memory)
 	}
 	if s.Memory > 0 {
 		p.ceiling = max(p.Limit, Ceiling(s.Memory))
@@ -88,7 +88,7 @@ func (p Policy) Short(u Use) bool { return p.WarnFrom > 0 && u.Fullest() >= p.Wa
 // ended reports whether the use ends a shortage. That takes more than a few deletes: a leak would take their memory,
 // and a new shortage would not know who had freed it.
 func (p Policy) ended(u Use) bool {
-	return p.WarnFrom == 0 || u.Fullest()+u.Reserved < p.WarnFrom-p.WarnFrom/16
+	return p.WarnFrom == 0 || u.Fullest() < p.WarnFrom-p.WarnFrom/16
 }
 
 // unplanned returns the policy without Settings.Planned.

@@ -32,27 +32,19 @@ func Levels(path string) iter.Seq2[string, string] {
 }
 
 // A subtree is a znode and all below it, of which something has changed during the shortage. A nil subtree has not.
-//
-// A subtree is steady until it has grown by more than Growth.slack, and again once that growth is gone. Its children
-// may take each other's memory, which is how data moves. In a growing subtree one of them may be a leak, so each child
-// keeps a claim to what it deletes.
 type subtree struct {
 	name     string
 	grown    Size
 	allowed  int64 // the highest result of bytes that the rule has allowed, or 0
-	growing  bool  // it is not steady, and neither are its ancestors
-	claim    int64 // what its parent reserves for it
-	reserved int64 // the sum of its children's claims
 	children map[string]*subtree
 	foremost *subtree // the child that had grown most at its last change, or nil
 }
 
-// growth counts what is reserved as held. So a leak's figure does not fall when its neighbours delete.
 func (s *subtree) growth() Size {
 	if s == nil {
 		return Size{}
 	}
-	return s.grown.Plus(Size{All: s.reserved})
+	return s.grown
 }
 
 func (s *subtree) bytes() int64 { return s.growth().All }
@@ -80,62 +72,17 @@ func (s *subtree) addChild(name string) *subtree {
 	return child
 }
 
-// countUpwards counts a change of the last subtree in a line that begins at the root.
-func countUpwards(line []*subtree, change Size) {
-	for i, s := range slices.Backward(line) {
+// countChange adds a change to each subtree on a path from the root, and raises its allowance as far as the remaining
+// room r permits. Merely regaining memory raises no allowance. Otherwise a leak could take what its neighbour frees
+// again and again, on the allowance of their parent.
+func countChange(line []*subtree, change Size, r room) {
+	blame := line[0].bytes() + change.All
+	for i, s := range line {
 		s.grown = s.grown.Plus(change)
-		if i > 0 && line[i-1].growing {
-			line[i-1].reserveFor(s, s.claimAfter(change.All))
-		}
-	}
-}
-
-// claimAfter returns the claim of s after a change of its size: a delete raises it, and a create uses it up. It is at
-// most what s lacks of its first size, and at least what s reserves for its children. What s has deleted while its
-// parent was steady is not claimed, since that memory has moved to a sibling.
-func (s *subtree) claimAfter(change int64) int64 {
-	return max(s.reserved, min(s.claim-change, -s.grown.All))
-}
-
-func (s *subtree) reserveFor(child *subtree, claim int64) {
-	s.reserved += claim - child.claim
-	child.claim = claim
-}
-
-// settleDownwards follows a countUpwards, and makes a subtree of the line steady again if its growth is gone. A
-// shortage can last for months, and after one burst every later move would count as a leak.
-func settleDownwards(line []*subtree, slack int64) {
-	for i, s := range line {
-		if s.growing && max(s.bytes(), s.foremost.bytes()) <= slack/2 {
-			s.settle()
-			countUpwards(line[:i+1], Size{})
-			return
-		}
-	}
-}
-
-// settle makes s and all below it steady, which ends their children's claims.
-func (s *subtree) settle() {
-	if !s.growing {
-		return
-	}
-	s.growing = false
-	for _, child := range s.children {
-		child.settle()
-		s.reserveFor(child, 0)
-	}
-}
-
-// allowDownwards follows a countUpwards that leaves the tree with the room r. It raises each subtree's allowance as
-// far as the rule allows, and marks those that are growing. What a child only regains raises no allowance.
-// Otherwise a leak could take all that its neighbour frees, again and again, on the allowance of their parent.
-func allowDownwards(line []*subtree, r room, slack int64) {
-	for i, s := range line {
-		if r.judge(s.bytes(), GrowingZnode, AnyZnode) == None {
+		blame = min(blame, s.bytes())
+		if r.judge(blame, GrowingZnode, AnyZnode) == None {
 			s.allowed = max(s.allowed, s.bytes())
 		}
-		mayGrow := i == 0 || line[i-1].growing
-		s.growing = s.growing || mayGrow && min(s.allowed, s.bytes()) > slack
 		if i > 0 {
 			line[i-1].noteGrowthOf(s)
 		}
@@ -177,23 +124,20 @@ func (s *subtree) childrenBy(figure func(*subtree) int64) []*subtree {
 }
 
 // prune forgets descendants until at most budget are left, and returns their number. The children that stay get equal
-// parts of the budget, so a leak displaces only its own subtrees. What is forgotten still counts for its ancestors,
-// but loses its claim.
+// parts of the budget, so a leak displaces only its own subtrees. What is forgotten still counts for its ancestors.
 func (s *subtree) prune(budget int) (left int) {
 	if len(s.children) == 0 {
 		return 0
 	}
 	kept := s.childrenBy((*subtree).weight)
 	kept = kept[:min(len(kept), (budget+3)/4)]
-	s.children, s.foremost, s.reserved = nil, nil, 0
+	s.children, s.foremost = nil, nil
 	if len(kept) > 0 {
 		s.children = make(map[string]*subtree, len(kept))
 	}
 	for _, child := range kept {
 		s.children[child.name] = child
 		left += 1 + child.prune(budget/len(kept)-1)
-		child.claim = child.claimAfter(0)
-		s.reserved += child.claim
 		s.noteGrowthOf(child)
 	}
 	return left

@@ -170,13 +170,6 @@ func (t *Tree) countGrowth(n *node, change datalimit.Size) {
 	}
 }
 
-// countRemoval follows the countGrowth of a deleted znode.
-func (t *Tree) countRemoval(n *node) {
-	if t.growth.Shortage() != 0 {
-		t.growth.Remove(t.scratchPathOf(n))
-	}
-}
-
 // scratchPathOf returns a znode's path, or "" for the root. It is valid until the next call.
 func (t *Tree) scratchPathOf(n *node) string {
 	path := t.scratchPath[:0]

@@ -99,7 +99,6 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	}
 	t.dropACLOf(n)
 	t.hold(n, -Holds(n.bytes()))
-	t.countRemoval(n)
 	t.release(n.block, n.bytes())
 	t.nodes.release(r)
 }

@@ -62,7 +62,6 @@ func (m *Memory) Use() datalimit.Use {
 	return datalimit.Use{
 		Tree:        znodes + acls,
 		TreeGrown:   m.Growth().Grown(),
-		Reserved:    m.Growth().Reserved(),
 		Learner:     m.learner.Load(),
 		Watches:     m.srv.reads.Watches.Bytes(),
 		Sessions:    int64(m.srv.sessions.Len()) * datalimit.SessionBytes,
