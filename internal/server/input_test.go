@@ -26,10 +26,21 @@ const largeWrite = 900_000
 func withSmallBudget(t *testing.T, settings map[string]string) (*servertest.Server, *zk.Client) {
 	t.Helper()
 	s := servertest.Start(t, servertest.Options{Settings: settings, Hooks: server.Options{OutLimit: 1 << 20}})
+	expectEmptyBudget(t, s)
 	c := servertest.Connect(t, s.Addr())
 	mustCreate(t, c, "/app")
 	mustCreate(t, c, "/other")
 	return s, c
+}
+
+// expectEmptyBudget checks that no memory stays counted once the test has closed its clients.
+func expectEmptyBudget(t *testing.T, s *servertest.Server) {
+	t.Cleanup(func() {
+		time.Sleep(10 * time.Second) // until waiting readers have noticed
+		if n := s.Local().Pipe().InputBytes(); n != 0 {
+			t.Errorf("requests still hold %d bytes", n)
+		}
+	})
 }
 
 func TestLargeWritesUnderARuleWaitUnread(t *testing.T) {
@@ -123,8 +134,9 @@ func TestManyWritersAreOnlySlowed(t *testing.T) {
 				t.Errorf("a neighbour's write and delete take %v: %v", time.Since(began), err)
 			}
 			wg.Wait()
-			if inputIsTight(s) {
-				t.Error("the requests stay counted")
+			synctest.Wait()
+			if n := s.Local().Pipe().InputBytes(); n != 0 {
+				t.Errorf("requests still hold %d bytes", n)
 			}
 		})
 	}
@@ -134,7 +146,7 @@ func TestManyWritersAreOnlySlowed(t *testing.T) {
 func stall(t *testing.T, s *servertest.Server, n, bytes int) {
 	start := writeFrame(largeWrite)[:bytes]
 	for range n {
-		p := newAuthProbe(t, s, patience)
+		p := newAuthProbe(t, s, 12*time.Second)
 		go p.Write(start)
 		synctest.Wait()
 	}
@@ -192,7 +204,7 @@ func TestStalledSendersHoldUpOnlyLongWritesAndNotForLong(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if took := time.Since(began); took > 7*time.Second {
+		if took := time.Since(began); took > 9*time.Second { // a third of the session timeout for each of two
 			t.Errorf("the largest writes take %v", took)
 		}
 		servertest.Await(t, "the log", func() bool { return len(s.Log.Lines("does not send the rest")) == 2 })

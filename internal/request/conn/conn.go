@@ -116,6 +116,14 @@ func (c *conn) tryWrite(b *reply.Buffer) (rest []byte, done bool) {
 func (c *conn) write(b []byte) {
 	if _, err := c.transport.Write(b); err != nil {
 		c.client.Out().Discard()
+		c.resetOnClose()
+	}
+}
+
+// resetOnClose makes the kernel free the socket's buffers when it is closed, instead of trying to deliver them.
+func (c *conn) resetOnClose() {
+	if tcp, ok := c.tcp.(*net.TCPConn); ok {
+		tcp.SetLinger(0)
 	}
 }
 
@@ -148,11 +156,24 @@ func (c *conn) Alive() bool {
 	return !ok || sock.Alive(tcp)
 }
 
+// Socket implements pipeline.Link.
+func (c *conn) Socket() pipeline.SocketState {
+	tcp, ok := c.tcp.(*net.TCPConn)
+	return pipeline.SocketState{Unread: ok && tcpUnread(tcp) > 0, WindowOpen: ok && tcpWindowOpen(tcp)}
+}
+
 // Hangup closes the connection after the queued replies are written.
 func (c *conn) Hangup(why string) {
 	if c.beginClose(why) {
 		go c.writeAll() // the caller may hold the pipeline's locks
 	}
+}
+
+// Reset implements pipeline.Link. It interrupts the writer, which then shuts the connection.
+func (c *conn) Reset(why string) {
+	c.client.Out().Discard()
+	c.Hangup(why)
+	c.tcp.SetWriteDeadline(time.Now())
 }
 
 // Last is like Hangup, but the caller must flush.
@@ -207,9 +228,7 @@ func (c *conn) linger() {
 
 // abort resets a closing connection, which interrupts its reader and its writer.
 func (c *conn) abort() {
-	if tcp, ok := c.tcp.(*net.TCPConn); ok {
-		tcp.SetLinger(0)
-	}
+	c.resetOnClose()
 	c.tcp.Close()
 	c.shutdown()
 }

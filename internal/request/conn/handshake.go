@@ -71,6 +71,9 @@ func (c *conn) answerWord(word string, opt *Options) {
 	}
 	text := answer(string(c.in.partial[:size]))
 	c.beginClose("") // first, so that a peer with the answer finds its place free
+	if tcp, ok := c.tcp.(*net.TCPConn); ok && len(text) > maxUnsent {
+		tcpLimitUnsent(tcp, 0) // or the timeout would truncate the text for a pager or a slow link
+	}
 	// The timeout is for each piece, because a list of watches may have hundreds of megabytes.
 	for piece := range slices.Chunk(text, 1<<20) {
 		c.tcp.SetWriteDeadline(time.Now().Add(c.closeTimeout))

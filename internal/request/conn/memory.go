@@ -63,7 +63,7 @@ func (c *conn) countPartial() {
 
 // countBlocked counts a write of b that may wait for the peer.
 func (c *conn) countBlocked(b *reply.Buffer) {
-	bytes := writerBytes + min(cap(b.Bytes)-len(b.Bytes), reply.Small)
+	bytes := writerBytes + maxUnsent + min(cap(b.Bytes)-len(b.Bytes), reply.Small)
 	if c.secured != nil {
 		bytes += min(len(b.Bytes), sealStep)
 	}

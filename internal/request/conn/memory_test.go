@@ -5,10 +5,13 @@ package conn_test
 import (
 	"fmt"
 	"io"
+	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paddock/internal/data/datalimit"
 	"paddock/internal/test/servertest"
@@ -109,6 +112,15 @@ func TestWritersGoOnWhileInputIsTight(t *testing.T) {
 		opt.Hooks.OutLimit = 64 << 10
 		opt.Settings["maxClientCnxns"] = "0"
 		s := servertest.Start(t, opt)
+		pipe := s.Local().Pipe()
+		// Unfinished requests keep the input tight until a writer has had to wait.
+		var blockers []net.Conn
+		for range 3 {
+			blocker := dial(t, m.addr(s), lasting).Raw()
+			blocker.Write(frame(make([]byte, 120_000))[:110_000])
+			blockers = append(blockers, blocker)
+		}
+		servertest.Await(t, "tight input", pipe.Clients()[0].InputIsTight)
 		var wg sync.WaitGroup
 		for i := range clients {
 			c, path := dial(t, m.addr(s), lasting), fmt.Sprint("/", i)
@@ -130,6 +142,55 @@ func TestWritersGoOnWhileInputIsTight(t *testing.T) {
 				}
 			})
 		}
+		servertest.Await(t, "a waiting writer", func() bool { return pipe.Counts().MemoryWaits.Load() > 3 })
+		for _, blocker := range blockers {
+			blocker.Close()
+		}
 		wg.Wait()
+		servertest.Await(t, "an empty budget", func() bool { return pipe.InputBytes() == 0 })
 	})
+}
+
+func TestConnectionLeavesTheRoundsAndReturns(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the rounds need Linux")
+	}
+	s := servertest.Start(t, inRounds.options(t))
+	c := dial(t, s.Addr(), lasting)
+	other := s.Local().Pipe().NewClient(nil, "", "")
+	for _, held := range []int{0, 1 << 30, 0} {
+		other.KeepsPartial(held)
+		servertest.Await(t, fmt.Sprintf("the right reader while requests hold %d bytes", held), func() bool {
+			call(t, c, proto.OpPing, nil)
+			return running("readInRounds") == (held == 0)
+		})
+	}
+}
+
+// The budget has room for about 30 responses, and each stalled client asks for ten.
+func TestHealthyReadBesideStalledReaders(t *testing.T) {
+	for stalled, most := range map[int]time.Duration{10: 0, 20: 4 * time.Second, 30: 4 * time.Second} {
+		onVirtualTime(t, func(t *testing.T, m mode) {
+			opt := m.options(t)
+			opt.Hooks.OutLimit = 2 << 20
+			opt.Settings["maxClientCnxns"] = "0"
+			opt.Settings["maxSessionTimeout"] = "60000"
+			addr := m.addr(servertest.Start(t, opt))
+			healthy, read := dial(t, addr, 60000), &proto.PathWatch{Path: "/"}
+			call(t, healthy, proto.OpSetData, &proto.SetData{Path: "/", Data: make([]byte, 500_000), Version: -1})
+			for range stalled {
+				c := dial(t, addr, 60000)
+				for range 10 {
+					c.Send(proto.OpGetData, read)
+				}
+				c.Flush()
+				synctest.Wait()
+			}
+			began := time.Now()
+			call(t, healthy, proto.OpGetData, read)
+			if took := time.Since(began); took > most {
+				t.Errorf("beside %d stalled readers the read takes %v, want at most %v", stalled, took, most)
+			}
+		})
+	}
 }

@@ -171,13 +171,15 @@ func socketOf(nc net.Conn) *net.TCPConn { return beneath(nc).(*net.TCPConn) }
 
 func closeWrite(nc net.Conn) { nc.(interface{ CloseWrite() error }).CloseWrite() }
 
+// running reports whether any goroutine is in the function.
+func running(function string) bool {
+	var stacks strings.Builder
+	pprof.Lookup("goroutine").WriteTo(&stacks, 1)
+	return strings.Contains(stacks.String(), function)
+}
+
 // TestModes checks that each mode reads as its name says, and leaves no goroutine.
 func TestModes(t *testing.T) {
-	running := func(function string) bool {
-		var stacks strings.Builder
-		pprof.Lookup("goroutine").WriteTo(&stacks, 1)
-		return strings.Contains(stacks.String(), function)
-	}
 	if runtime.GOOS != "linux" {
 		t.Skip("the rounds need Linux")
 	}

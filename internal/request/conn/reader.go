@@ -13,8 +13,15 @@ import (
 // serveInput passes the socket's next bytes to the pipeline. The caller must
 // propose the writes that r has gathered, and flush the replies.
 func (c *conn) serveInput(r *pipeline.Reader, data []byte) {
-	if err := c.decode(data, func(data []byte) { c.serveData(r, data) }); err != nil {
+	if c.in.granted > 0 {
+		c.client.AwaitsFrame(false)
+	}
+	err := c.decode(data, func(data []byte) { c.serveData(r, data) })
+	if err != nil {
 		c.Hangup(c.whyEnded(err))
+	}
+	if c.in.granted > 0 {
+		c.client.AwaitsFrame(true)
 	}
 }
 
@@ -34,9 +41,6 @@ func (c *conn) servePiece(r *pipeline.Reader, data []byte) {
 			c.countPartial()
 		}
 		c.in.rest = rest
-		if c.in.granted > 0 {
-			c.client.FrameArrives(len(data), len(frames) > 0)
-		}
 		if len(frames) > 0 {
 			r.Serve(c.client, frames)
 			c.in.granted = 0

@@ -6,6 +6,7 @@ package conn
 
 import (
 	"net"
+	"syscall"
 	"time"
 )
 
@@ -14,3 +15,9 @@ func tcpSilence(*net.TCPConn) time.Duration { return 0 }
 
 // tcpUnread returns 0, so only what is read ahead shows that a frame has arrived.
 func tcpUnread(*net.TCPConn) int { return 0 }
+
+// tcpWindowOpen returns false, so only the progress of writes shows that a peer reads.
+func tcpWindowOpen(*net.TCPConn) bool { return false }
+
+// tcpLimitUnsent does nothing: only Linux charges socket buffers to a container.
+func tcpLimitUnsent(syscall.Conn, int) {}

@@ -83,6 +83,13 @@ func (c *Claim) PassIfSpare() (wait time.Duration) {
 	return 0
 }
 
+// Queued reports whether the claim waits in the queue, where it is woken when its turn comes.
+func (c *Claim) Queued() bool {
+	c.budget.mu.Lock()
+	defer c.budget.mu.Unlock()
+	return c.place != nil
+}
+
 // Cancel gives the bytes back, or gives up the wait for them. A second call does nothing.
 func (c *Claim) Cancel() {
 	b := c.budget

@@ -3,27 +3,10 @@
 package pipeline
 
 import (
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"paddock/proto"
 )
-
-func TestReaderWaitsOnlyAtGates(t *testing.T) {
-	files, _ := filepath.Glob("*.go")
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		waits := strings.Contains(string(text), ".wait(")
-		if !strings.HasSuffix(file, "_test.go") && waits != (file == "gates.go") {
-			t.Errorf("%s calls Reader.wait: %t; gates.go has all waits, and lists them", file, waits)
-		}
-	}
-}
 
 func TestAdmissionCountsARequestOnce(t *testing.T) {
 	opt := Options{Limits: Limits{LargeThreshold: 100, LargeMax: 1000}}

@@ -4,8 +4,6 @@ package pipeline
 
 import (
 	"bytes"
-	"cmp"
-	"slices"
 	"time"
 
 	"paddock/internal/data/session"
@@ -261,21 +259,22 @@ func (s *shared) endLocal(local *session.Session) {
 	}
 }
 
-// stalledAfter is how long a client may read or send nothing while others wait for its memory.
+// stalledAfter is how long a client may read nothing while others wait for its memory.
 const stalledAfter = 3 * time.Second
 
 // reserve waits for what the call needs. It reports false if the reply is no longer wanted.
 func (l *leftover) reserve(c *Client) bool {
 	srv, since := c.srv, c.srv.now()
-	ok := l.needs == 0 || srv.budget.Reserve(l.needs, func() bool {
-		if !c.keepWaiting() {
-			return false
-		}
-		if srv.now()-since > stalledAfter {
-			srv.disconnectStalled(l.needs)
-		}
-		return true
-	})
+	ok := l.needs == 0 || srv.budget.TryReserve(l.needs)
+	if !ok {
+		srv.counts.MemoryWaits.Add(1)
+		ok = srv.budget.Reserve(l.needs, func() bool {
+			if srv.now()-since > stalledAfter {
+				srv.disconnectStalled()
+			}
+			return c.keepWaiting()
+		})
+	}
 	if ok {
 		l.reserved = l.needs
 	}
@@ -295,33 +294,26 @@ func (c *Client) keepWaiting() bool {
 // sweepPeriod is the least time between two searches for stalled clients, since thousands of clients may wait.
 const sweepPeriod = 250 * time.Millisecond
 
-// disconnectStalled disconnects the clients that hold the most memory without reading, until a reply that needs so
-// many bytes will fit. While even short replies wait, it disconnects all such clients, since others like them would
-// take the memory of a few at once.
-func (s *shared) disconnectStalled(needs int64) {
+// disconnectStalled disconnects all clients that hold memory without reading. If it spared some, other stalled
+// clients would take the little that it frees, and a healthy one would wait for each of them in turn.
+func (s *shared) disconnectStalled() {
 	last, now := s.sweptAt.Load(), int64(s.now())
 	if now-last < int64(sweepPeriod) || !s.sweptAt.CompareAndSwap(last, now) {
 		return
 	}
-	type holder struct {
-		link  Link
-		bytes int64
-	}
-	var stalled []holder
 	for _, c := range s.clients.all() {
-		if n := c.out.Stalled(stalledAfter); n > 0 {
-			stalled = append(stalled, holder{c.link, n})
+		if c.stoppedReading() {
+			s.counts.SlowReaders.Add(1)
+			c.revoked.Store(true)
+			c.link.Reset("does not read what it asked for, and others wait for the memory")
 		}
 	}
-	slices.SortStableFunc(stalled, func(a, b holder) int { return cmp.Compare(b.bytes, a.bytes) })
-	missing := s.budget.Used() + needs - s.budget.Capacity()
-	shortOnesWait := s.budget.Free() < reply.Small
-	for _, h := range stalled {
-		if missing <= 0 && !shortOnesWait {
-			return
-		}
-		missing -= h.bytes
-		s.counts.SlowReaders.Add(1)
-		h.link.Hangup("does not read what it asked for, and others wait for the memory")
+}
+
+// stoppedReading reports whether the client's output is stuck, and not merely delayed by a congested link.
+func (c *Client) stoppedReading() bool {
+	if c.out.Stalled(stalledAfter) == 0 {
+		return false
 	}
+	return !c.link.Socket().WindowOpen || c.link.Silence(c.timeout()/8) > c.maxSilence()
 }

@@ -39,6 +39,8 @@ func (l *idleLink) Alive() bool   { return true }
 
 func (l *idleLink) Silence(time.Duration) time.Duration { return 0 }
 func (l *idleLink) ReadAhead() Backlog                  { return Backlog{Whole: true} }
+func (l *idleLink) Socket() SocketState                 { return SocketState{} }
+func (l *idleLink) Reset(why string)                    { l.Hangup(why) }
 
 // memoryLog commits on demand.
 type memoryLog struct {

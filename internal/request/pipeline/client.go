@@ -62,6 +62,7 @@ type Counts struct {
 	Expired          atomic.Int64
 	ExpiryPausedMs   atomic.Int64 // the pauses that were added to the timeouts of sessions
 	SlowReaders      atomic.Int64
+	MemoryWaits      atomic.Int64 // requests that had to wait for the request or the response budget
 	SlowRequests     atomic.Int64
 	Throttled        atomic.Int64
 	LargeRejected    atomic.Int64

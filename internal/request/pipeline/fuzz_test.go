@@ -113,6 +113,8 @@ func (k *link) Alive() bool   { return true }
 
 func (k *link) Silence(time.Duration) time.Duration { return 0 }
 func (k *link) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
+func (k *link) Socket() pipeline.SocketState        { return pipeline.SocketState{} }
+func (k *link) Reset(why string)                    { k.Hangup(why) }
 
 // FuzzServe has one session send arbitrary frames, as fast as they can be
 // served. Whatever they are: every reply is a whole frame, every transaction

@@ -61,12 +61,14 @@ func (r *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func()
 	if c.out.Crowded() { // or it would wait in Serve, with the memory
 		r.awaitReading(c)
 	}
-	if !r.hold(c, frameClaim{claim, senderWaits}) {
-		return false
-	}
-	c.admission.input.dueBy.Store(int64(r.p.now() + stalledAfter))
 	c.admission.input.frame.Store(claim)
-	return true
+	w := frameClaim{claim, senderWaits}
+	wait := w.Pass(r.p.now())
+	if wait == 0 {
+		return true
+	}
+	r.p.counts.MemoryWaits.Add(1)
+	return r.hold(c, w)
 }
 
 // awaitReading waits until the client's reply queue is no longer crowded.
@@ -184,10 +186,10 @@ func (r *Reader) hold(c *Client, w waiter) bool {
 			return true
 		}
 		r.wait(c, func() {
-			if c.revoked.Load() {
+			if c.revoked.Load() || p.stopped.Load() {
 				return
 			}
-			stop := p.opt.Scheduler.AfterFunc(min(wait, c.lookPeriod()-h.sinceLook), w.Wake)
+			stop := p.opt.Scheduler.AfterFunc(min(wait, c.lookPeriod(w)-h.sinceLook), w.Wake)
 			defer stop()
 			<-w.Woken()
 		})

@@ -121,6 +121,8 @@ func (c *client) Alive() bool     { return !c.gaveUp.Load() }
 
 func (c *client) Silence(time.Duration) time.Duration { return 0 }
 func (c *client) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
+func (c *client) Socket() pipeline.SocketState        { return pipeline.SocketState{} }
+func (c *client) Reset(why string)                    { c.Hangup(why) }
 
 // serve hands the server requests in one packet. Its writes are not proposed yet.
 func (c *client) serve(list ...request) {

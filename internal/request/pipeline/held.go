@@ -35,9 +35,15 @@ type heldState struct {
 	seenAt   time.Duration
 }
 
-// lookPeriod is how long a client is held between two looks at its input.
-func (c *Client) lookPeriod() time.Duration {
-	period := min(250*time.Millisecond, c.timeout()/16)
+// lookPeriod is how long a client waits for w between two looks at its input. A look takes several system calls, and
+// thousands of writers may be queued for memory, so those are checked only as often as their pings require. Other
+// waiters depend on a look to proceed: it finds the rest of a frame, or a closeSession.
+func (c *Client) lookPeriod(w waiter) time.Duration {
+	period := c.timeout() / 16
+	if claim, ok := w.(frameClaim); ok && claim.Queued() {
+		return period
+	}
+	period = min(period, 250*time.Millisecond)
 	if c.reader.held.flowing {
 		return period / 4
 	}
@@ -67,7 +73,7 @@ func (r *Reader) keepHeld(c *Client, w waiter) bool {
 		return false
 	}
 	h := &c.reader.held
-	if h.sinceLook < c.lookPeriod() {
+	if h.sinceLook < c.lookPeriod(w) {
 		return true
 	}
 	input := c.link.ReadAhead()

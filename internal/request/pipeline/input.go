@@ -14,7 +14,7 @@ import (
 const FreeInput = 1 << 10
 
 // inputBudget bounds the memory of requests, from their first bytes until they are answered
-// (docs/operate/sizing.md#requests). It only makes clients wait.
+// (docs/operate/sizing.md#requests-and-responses). It only makes clients wait.
 //
 // Requests take the common share without asking. While that is full, connections are read in steps of FreeInput, and
 // a longer frame stays in its socket until it has a claim on another share. Each kind of frame has its own, so that a
@@ -45,15 +45,12 @@ const (
 
 	mostAhead = 8 << 20 // bytes for one client; each look goes through all of them
 
-	// While others wait for its memory, a frame must arrive at so many bytes a second, with gaps of
-	// stalledAfter at most.
-	slowestSender = 64 << 10
 )
 
 // clientInput is what one client holds of the inputBudget.
 type clientInput struct {
 	frame atomic.Pointer[limiter.Claim] // until the frame is served, or its write takes the claim over
-	dueBy atomic.Int64                  // when the frame counts as stalled; 0 once it has arrived
+	dueBy atomic.Int64                  // when the frame counts as stalled; 0 unless the reader waits for it
 	ahead atomic.Int64                  // its part of inputBudget.ahead
 
 	partial atomic.Int64 // see KeepsPartial
@@ -61,6 +58,12 @@ type clientInput struct {
 
 // sizeInput makes the budget for requests as large as the one for answers is now.
 func (s *shared) sizeInput() { s.admission.input.share.Store(s.budget.Capacity() / inputShares) }
+
+// InputBytes returns the memory that requests hold, except in the shares of rate limits. An idle server has none.
+func (p *Pipeline) InputBytes() int64 {
+	in := &p.admission.input
+	return in.common.Load() + in.ahead.Load() + in.short.Used() + in.long.Used() + in.batches.Used()
+}
 
 // InputIsTight reports whether the common share is full.
 func (c *Client) InputIsTight() bool {
@@ -109,7 +112,7 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 }
 
 // A frameClaim waits in turn only if its sender waits for the server. Otherwise senders that have stalled would get
-// the memory one after the other, and each would keep it for stalledAfter.
+// the memory one after the other, and each would keep it for maxSilence.
 type frameClaim struct {
 	*limiter.Claim
 	senderWaits func() bool
@@ -122,16 +125,18 @@ func (f frameClaim) Pass(now time.Duration) (wait time.Duration) {
 	return f.PassIfSpare()
 }
 
-// FrameArrives is called for each n bytes of the frame that ReserveFrame has granted. whole says that they
-// are the last.
-func (c *Client) FrameArrives(n int, whole bool) {
-	due := &c.admission.input.dueBy
-	if whole {
-		due.Store(0)
-		return
+// maxSilence is how long nothing may arrive from a client while others wait for its memory. A congested link can
+// pause for seconds, but client libraries ping at least this often.
+func (c *Client) maxSilence() time.Duration { return c.timeout() / 3 }
+
+// AwaitsFrame records whether the reader is idle until more of a granted frame arrives. Only that time counts as the
+// sender's silence: on a server that is short of CPU, a reader can take seconds to process what it has received.
+func (c *Client) AwaitsFrame(idle bool) {
+	var due time.Duration
+	if idle {
+		due = c.srv.now() + c.maxSilence()
 	}
-	earned := time.Duration(n) * time.Second / slowestSender
-	due.Store(min(due.Load()+int64(earned), int64(c.srv.now()+stalledAfter)))
+	c.admission.input.dueBy.Store(int64(due))
 }
 
 // takeFrame returns the claim of the frame that is being served, or nil. The caller has to end it.
@@ -169,7 +174,8 @@ func (s *shared) disconnectStalledSenders(w waiter) {
 	now := int64(s.now())
 	for _, c := range s.clients.all() {
 		frame, due := c.admission.input.frame.Load(), c.admission.input.dueBy.Load()
-		if frame != nil && frame.Competes(claim.Claim) && due != 0 && due < now {
+		overdue := frame != nil && frame.Competes(claim.Claim) && due != 0 && due < now
+		if overdue && !c.link.Socket().Unread {
 			c.link.Hangup("does not send the rest of its request, and others wait for the memory")
 		}
 	}

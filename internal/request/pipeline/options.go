@@ -87,6 +87,10 @@ type Link interface {
 	Hangup(why string)
 	// Last is like Hangup, but the caller calls Flush.
 	Last(why string)
+	// Reset is like Hangup, but drops what is queued.
+	Reset(why string)
+	// Socket returns the kernel's view of the connection, or the zero value if that is unknown.
+	Socket() SocketState
 	// Alive reports whether the peer is still connected, without reading from it.
 	Alive() bool
 	// Silence returns for how long neither a byte nor a TCP acknowledgement has arrived, or 0 if the system
@@ -95,6 +99,12 @@ type Link interface {
 	// ReadAhead reads what has arrived, as far as Client.KeepsAhead allows. Only the client's Reader
 	// calls it, from within Serve or ReserveFrame.
 	ReadAhead() Backlog
+}
+
+// SocketState distinguishes a stalled client from a busy server or a slow network.
+type SocketState struct {
+	Unread     bool // input has arrived that the server has not read yet
+	WindowOpen bool // the peer has room for more output
 }
 
 // Backlog is the input of a connection that has not been passed to Serve yet.

@@ -149,6 +149,9 @@ func (r *rig) paths() []string {
 // nothingInFlight checks that what is applied is forgotten.
 func (r *rig) nothingInFlight() {
 	r.Helper()
+	if n := r.p.InputBytes(); n != 0 {
+		r.Errorf("requests still hold %d bytes", n)
+	}
 	v, preparer := r.p.tree.View(0), r.leader().preparer
 	defer v.Close()
 	preparer.Begin(v, 0)

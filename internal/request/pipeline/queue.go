@@ -152,6 +152,9 @@ func (s *shared) stopWaiting() {
 		c.queue.mu.Lock()
 		c.queue.shrunk.Signal()
 		c.queue.mu.Unlock()
+		if claim := c.admission.input.frame.Load(); claim != nil {
+			claim.Wake()
+		}
 	}
 }
 

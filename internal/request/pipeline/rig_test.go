@@ -162,6 +162,8 @@ func (w *peer) Yield()        { w.yields.Add(1) }
 
 func (w *peer) Silence(time.Duration) time.Duration { return 0 }
 func (w *peer) ReadAhead() Backlog                  { return Backlog{Whole: true} }
+func (w *peer) Socket() SocketState                 { return SocketState{} }
+func (w *peer) Reset(why string)                    { w.Hangup(why) }
 
 // send serves one request and returns its xid. It is proposed when the burst
 // ends.

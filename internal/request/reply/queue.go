@@ -225,7 +225,7 @@ func (q *Queue) Put(b *Buffer) (more bool) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.blocked > 0 {
+	if q.blocked > 0 || q.writing > Small {
 		q.blocked = 0
 		q.taken.Broadcast()
 	}
@@ -306,7 +306,9 @@ func (q *Queue) crowded() bool {
 	if q.budget.exhausted() {
 		return q.queued > least || q.blocked > 0
 	}
-	return q.queued > crowded || q.queued > Small && q.budget.Used() > q.budget.Capacity()
+	// Half of the budget is kept for clients without a backlog, so that they seldom wait for stalled ones.
+	backlog := max(q.queued, q.writing) > Small
+	return q.queued > crowded || backlog && q.budget.Used() > q.budget.Capacity()/2
 }
 
 // WaitRoom blocks while the queue is crowded. Another goroutine must be writing it.

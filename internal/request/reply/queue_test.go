@@ -77,9 +77,12 @@ func TestOutSum(t *testing.T) {
 	count("a little", 0)
 	queue(&outs[0], 1)
 	count("more", Small+1)
-	queue(&outs[1], crowded)
-	if outs[1].Crowded() {
+	if outs[0].Crowded() {
 		t.Error("a client has to wait while there is room")
+	}
+	queue(&outs[1], crowded)
+	if !outs[0].Crowded() || outs[2].Crowded() {
+		t.Error("the second half of the budget is not kept for clients without a backlog")
 	}
 	queue(&outs[2], 9*crowded)
 	count("one client with much queued counts for half of the budget", Small+1+crowded+crowded)

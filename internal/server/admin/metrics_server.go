@@ -83,6 +83,8 @@ func (a *Admin) memoryMetrics() []Metric {
 		gauges("paddock_refused_total", "why", account.Refusals(),
 			"writes, watches, sessions and connections that the data limit has refused").
 			as(Counter).alertIf("it grows"),
+		counter("paddock_memory_waits_total", a.src.Pipeline.Counts().MemoryWaits.Load(),
+			"requests that had to [wait for memory](../operate/sizing.md#requests-and-responses)"),
 	}
 }
 

@@ -190,6 +190,8 @@ func (c *conn) Alive() bool { return !c.eof }
 
 func (c *conn) Silence(time.Duration) time.Duration { return 0 }
 func (c *conn) ReadAhead() pipeline.Backlog         { return pipeline.Backlog{Whole: true} }
+func (c *conn) Socket() pipeline.SocketState        { return pipeline.SocketState{} }
+func (c *conn) Reset(why string)                    { c.Hangup(why) }
 
 // close ends the server's side. The pipeline learns of it when the reader has ended.
 func (c *conn) close() {
