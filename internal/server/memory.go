@@ -13,6 +13,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/data/datalimit"
 	"paddock/internal/data/tree"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
 	"paddock/proto"
 )
@@ -37,6 +38,7 @@ type memoryMonitor struct {
 	log     *slog.Logger
 	tree    *tree.Tree
 	account *pipeline.Memory
+	status  func() usage.MemoryStatus
 	setting func() int64
 	plan    config.PlannedMemory
 
@@ -69,6 +71,7 @@ func (m *memoryMonitor) buffer() int64 { return datalimit.Buffer(m.bytes.Load())
 // start puts the limit into force, before the server takes its first request.
 func (m *memoryMonitor) start(s *Server) {
 	m.log, m.tree, m.account = s.log, s.tree, s.pipe.Memory()
+	m.status = s.pipe.MemoryStatus
 	m.setting = func() int64 { return s.InForce().DataLimit }
 	m.plan = s.InForce().PlannedMemory
 	m.updatePolicy()
@@ -133,13 +136,14 @@ func (m *memoryMonitor) report() {
 	for _, n := range m.account.Refusals() {
 		refused += n
 	}
+	status := m.status()
 	stage := 0
 	switch {
-	case policy.Reached(total, 100):
+	case refused > 0 && policy.Reached(total, 100):
 		stage = 3
-	case policy.Reached(total, datalimit.RefuseAt) || refused > 0:
+	case refused > 0 || len(status.Refusing) > 0:
 		stage = 2
-	case policy.Short(use):
+	case status.Short:
 		stage = 1
 	}
 	if stage <= m.warnedStage && time.Since(m.warnedAt) < memoryWarnings {
@@ -150,7 +154,7 @@ func (m *memoryMonitor) report() {
 		m.warnedAt, m.warnedStage, m.refused = time.Now(), stage, m.refused+refused
 		m.log.Warn("memory for data runs short: "+m.advice(policy, use),
 			"percent", total*100/max(policy.Limit, 1), "limit", policy.Limit,
-			"refused", refused, "lastRefused", m.account.LastRefused(),
+			"refused", refused, "lastRefused", m.account.LastRefused(), "refusing", strings.Join(status.Refusing, ","),
 			"treeBytes", use.Tree, "watchBytes", use.Watches, "sessionBytes", use.Sessions,
 			"connectionBytes", use.Connections, "learnerBytes", use.Learner,
 			"znodes", m.topZnodes(), "watches", m.watchers(), "sessions", m.hosts())

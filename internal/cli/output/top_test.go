@@ -84,6 +84,17 @@ func TestTopShowsMemory(t *testing.T) {
 	}
 }
 
+func TestTopShowsTheServerThatRefuses(t *testing.T) {
+	server := func(fields string) map[string]string {
+		return map[string]string{"srvr": paddockSrvr, "tops": `{"memory":[{"kind":"all",` + fields + `}]}`}
+	}
+	p := answering(t, server(`"percent_of_limit":110`), server(`"percent_of_limit":90,"refusing":["znodes"]`))
+	got := strings.Join(memoryTable(p.Poll(t.Context()).Top(usage.Orders[0], 4).Memory), "\n")
+	if !strings.HasSuffix(got, "90  all data of b:1: growth is refused for znodes") {
+		t.Errorf("got%s", got)
+	}
+}
+
 func TestTopOfApache(t *testing.T) { synctest.Test(t, testTopOfApache) }
 
 func testTopOfApache(t *testing.T) {

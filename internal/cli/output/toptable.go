@@ -104,6 +104,9 @@ func memoryTable(holders []usage.Holder) (lines []string) {
 	for _, h := range holders {
 		percent := usage.Value(math.Floor(float64(h.Percent)))
 		name := quoteUnprintable(h.String())
+		if len(h.Refusing) > 0 {
+			name += ": growth is refused for " + quoteUnprintable(strings.Join(h.Refusing, ", "))
+		}
 		if h.Grown > 0 {
 			name += ": grown by " + figure(usage.Value(h.Grown))
 		}

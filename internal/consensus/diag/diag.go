@@ -51,6 +51,8 @@ type Diagnostics struct {
 
 	MostSessions HostFacts     `json:"most_sessions,omitzero"` // zero unless a host has many
 	MostGrown    *usage.Holder `json:"most_grown,omitempty"`   // nil unless memory is short
+
+	Memory *usage.MemoryStatus `json:"memory,omitempty"`
 }
 
 // HostFacts is a host of clients, and the number of its sessions, with or without a connection.

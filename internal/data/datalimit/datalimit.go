@@ -31,9 +31,9 @@ func (u Use) Fullest() int64 { return u.Tree + u.mostLocal() }
 
 func (u Use) mostLocal() int64 { return max(u.Local(), u.Learner) }
 
-// withDeleted is Total with the tree counted as at least its size when the shortage began. It applies to new watches
-// and sessions, so that a leak of those cannot take the memory of znodes that are about to be recreated.
-func (u Use) withDeleted() int64 { return u.Total() + max(0, -u.TreeGrown) }
+// totalWithFreed is Total with the tree counted as at least its size when the shortage began. It applies to new
+// watches and sessions, so that a leak of those cannot take the memory of znodes that are about to be recreated.
+func (u Use) totalWithFreed() int64 { return u.Total() + max(0, -u.TreeGrown) }
 
 func (u Use) clients() int64 { return u.Sessions + u.Connections }
 
@@ -67,8 +67,8 @@ var refusalNames = [Refusals]string{"none", "largest_znode", "any_znode", "many_
 // String returns the reason's label in the metrics.
 func (r Refusal) String() string { return refusalNames[r] }
 
-// RefuseAt is the percentage of a bound below which nothing is refused.
-const RefuseAt = 90
+// refuseAt is the percentage of a bound below which nothing is refused.
+const refuseAt = 90
 
 // regainUpTo is the percentage of the limit up to which a subtree may return to an earlier size. It stops short of
 // ephemeralShare, which leaves room for locks.
@@ -92,7 +92,7 @@ type room struct {
 	plenty bool  // nothing is refused yet
 }
 
-func roomBelow(bound, used int64) room { return room{bound - used, used < bound/100*RefuseAt} }
+func roomBelow(bound, used int64) room { return room{bound - used, used < bound/100*refuseAt} }
 
 // orShare widens the room of a kind that takes so many bytes to a share of its own.
 func (r room) orShare(share, used int64) room {
@@ -160,7 +160,7 @@ func (p Policy) watchBound(u Use) int64 {
 }
 
 func (p Policy) watchRoom(u Use, more int64) room {
-	return roomBelow(p.watchBound(u), u.withDeleted()+more).orShare(p.Limit/watchShare, u.Watches+more)
+	return roomBelow(p.watchBound(u), u.totalWithFreed()+more).orShare(p.Limit/watchShare, u.Watches+more)
 }
 
 // WatchesFit reports whether Watch allows more bytes to any client.
@@ -211,16 +211,13 @@ func (p Policy) clientShare() int64 { return max(p.Limit/clientShare, leastClien
 // since only a client with a session can delete.
 func (p Policy) clientRoom(u Use) room {
 	bound := min(max(p.Limit, u.Tree+u.Watches)+max(p.Limit/4, leastClientReserve), p.ceiling)
-	return roomBelow(bound, u.withDeleted()).orShare(p.clientShare(), u.clients())
+	return roomBelow(bound, u.totalWithFreed()).orShare(p.clientShare(), u.clients())
 }
-
-// SessionsFit reports whether NewSession allows a session to any host.
-func (p Policy) SessionsFit(u Use) bool { return p.Limit == 0 || p.clientRoom(u).plenty }
 
 // NewSession judges a new session of a host. Its connection is part of u.
 func (p Policy) NewSession(u Use, of Holding) Refusal {
 	regains := of.Bytes < of.Most && u.Total() <= p.danger
-	if regains || p.SessionsFit(u) {
+	if regains || p.Limit == 0 {
 		return None
 	}
 	return p.clientRoom(u).judge(of.Grown, ManySessions, Session)

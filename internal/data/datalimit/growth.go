@@ -140,6 +140,13 @@ func (g *Growth) use(tree int64) Use {
 	return u
 }
 
+// Ephemeral returns the value for Use.Ephemeral, to callers without a view of the tree.
+func (g *Growth) Ephemeral() int64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.tree.Ephemeral
+}
+
 func (g *Growth) persistent() int64 { return g.tree.All - g.tree.Ephemeral }
 
 // Accept allows each subtree what it holds now. A new leader calls it, since its predecessor may have had more memory.

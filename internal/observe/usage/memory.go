@@ -18,6 +18,14 @@ type Holder struct {
 	Grown    int64  `json:"grown_bytes,omitempty"` // since memory became short
 	GrownAt  string `json:"grown_at,omitempty"`    // the subtree of a top znode that has nearly all of its growth
 	Percent  Value  `json:"percent_of_limit"`      // of memory.dataLimit; unknown if that is off
+
+	MemoryStatus // of a server
+}
+
+// MemoryStatus is a server's own verdict on its data limit. Servers up to 0.2.0 report none.
+type MemoryStatus struct {
+	Short    bool     `json:"low_memory,omitempty"` // the server warns
+	Refusing []string `json:"refusing,omitempty"`   // the kinds whose growth it refuses: Znodes, Watches, Sessions
 }
 
 // The kinds of a Holder.

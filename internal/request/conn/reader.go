@@ -14,14 +14,14 @@ import (
 // propose the writes that r has gathered, and flush the replies.
 func (c *conn) serveInput(r *pipeline.Reader, data []byte) {
 	if c.in.granted > 0 {
-		c.client.AwaitsFrame(false)
+		c.client.SetAwaitingFrame(false)
 	}
 	err := c.decode(data, func(data []byte) { c.serveData(r, data) })
 	if err != nil {
 		c.Hangup(c.whyEnded(err))
 	}
 	if c.in.granted > 0 {
-		c.client.AwaitsFrame(true)
+		c.client.SetAwaitingFrame(true)
 	}
 }
 

@@ -37,7 +37,7 @@ type heldState struct {
 
 // lookPeriod is how long a client waits for w between two looks at its input. A look takes several system calls, and
 // thousands of writers may be queued for memory, so those are checked only as often as their pings require. Other
-// waiters depend on a look to proceed: it finds the rest of a frame, or a closeSession.
+// waiters need polling, to find the rest of a frame, or a closeSession.
 func (c *Client) lookPeriod(w waiter) time.Duration {
 	period := c.timeout() / 16
 	if claim, ok := w.(frameClaim); ok && claim.Queued() {

@@ -129,9 +129,9 @@ func (f frameClaim) Pass(now time.Duration) (wait time.Duration) {
 // pause for seconds, but client libraries ping at least this often.
 func (c *Client) maxSilence() time.Duration { return c.timeout() / 3 }
 
-// AwaitsFrame records whether the reader is idle until more of a granted frame arrives. Only that time counts as the
-// sender's silence: on a server that is short of CPU, a reader can take seconds to process what it has received.
-func (c *Client) AwaitsFrame(idle bool) {
+// SetAwaitingFrame records whether the reader is idle until more of a granted frame arrives. Only that time counts as
+// the sender's silence: on a server that is short of CPU, a reader can take seconds to process what it has received.
+func (c *Client) SetAwaitingFrame(idle bool) {
 	var due time.Duration
 	if idle {
 		due = c.srv.now() + c.maxSilence()

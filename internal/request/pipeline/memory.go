@@ -23,6 +23,9 @@ type Memory struct {
 	lastRefused atomic.Pointer[string]
 	learner     atomic.Int64 // the most bytes in reports
 
+	// The last refusal of each kind during this shortage, or nil.
+	refusedWrite, refusedWatch, refusedSession atomic.Pointer[recheck]
+
 	mu      sync.Mutex
 	reports map[int64]memoryReport // by the learner's id
 }
@@ -43,6 +46,11 @@ func (m *Memory) SetPolicy(p datalimit.Policy) {
 	m.mu.Unlock()
 	m.Growth().Follow(p, m.Use())
 	shortage := m.Growth().Shortage()
+	if shortage == 0 {
+		m.refusedWrite.Store(nil)
+		m.refusedWatch.Store(nil)
+		m.refusedSession.Store(nil)
+	}
 	if shortage == 0 || shortage == m.marked.Load() {
 		return
 	}
@@ -116,14 +124,26 @@ func (m *Memory) MayWatch(w watch.Watcher, path string) bool {
 	if policy.WatchesFit(use, more) || m.srv.reads.Watches.HasAny(path, w) {
 		return true
 	}
-	return m.Allows(policy.Watch(use, more, w.Watches().Holding()), path)
+	holding := w.Watches().Holding()
+	why := policy.Watch(use, more, holding)
+	if why != datalimit.None {
+		m.refusedWatch.Store(new(func() datalimit.Refusal { return m.Policy().Watch(m.Use(), more, holding) }))
+	}
+	return m.Allows(why, path)
 }
 
 // MayRestore is MayWatch for a watch of a setWatches.
 func (m *Memory) MayRestore(w watch.Watcher, path string) bool {
 	policy, use := m.current()
-	why := policy.Restore(use, watch.Holds(path))
-	return why == datalimit.None || m.srv.reads.Watches.HasAny(path, w) || m.Allows(why, path)
+	more := watch.Holds(path)
+	why := policy.Restore(use, more)
+	if why == datalimit.None || m.srv.reads.Watches.HasAny(path, w) {
+		return true
+	}
+	// The client is disconnected, which frees the watches that it has restored so far.
+	all := more + w.Watches().Holding().Bytes
+	m.refusedWatch.Store(new(func() datalimit.Refusal { return m.Policy().Restore(m.Use(), all) }))
+	return m.Allows(why, path)
 }
 
 // MayConnect reports whether a host may open a connection.
@@ -145,10 +165,15 @@ const (
 func (m *Memory) screenSession(host string) (why string) {
 	policy, use := m.current()
 	refusal := policy.NewSession(use, holdingOf(m.srv.sessions.Host(host), use))
-	switch {
-	case m.Allows(refusal, host):
+	if m.Allows(refusal, host) {
 		return ""
-	case refusal == datalimit.ManySessions:
+	}
+	m.refusedSession.Store(new(func() datalimit.Refusal {
+		use := m.Use()
+		use.Connections += datalimit.ConnectionBytes
+		return m.Policy().NewSession(use, holdingOf(m.srv.sessions.Host(host), use))
+	}))
+	if refusal == datalimit.ManySessions {
 		return whyManySessions
 	}
 	return whyNoSession

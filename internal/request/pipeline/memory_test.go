@@ -19,6 +19,14 @@ func (r *rig) limitData(limit, memory int64) {
 	r.p.memory.SetPolicy(datalimit.New(datalimit.Settings{Limit: limit, Memory: memory}))
 }
 
+// refuses checks the kinds that the server reports as refused.
+func (r *rig) refuses(kinds ...string) {
+	r.Helper()
+	if got := r.p.MemoryStatus().Refusing; !slices.Equal(got, kinds) {
+		r.Errorf("the server reports that it refuses %q, want %q", got, kinds)
+	}
+}
+
 // does returns the code of a request, or that of the step at which a multi has failed.
 func (w *peer) does(s step) proto.Code {
 	w.Helper()
@@ -96,6 +104,7 @@ func TestOnlyTheLeakIsRefused(t *testing.T) {
 			w := r.connect()
 			w.does(all(mk("/jobs", 0), mk("/other", 0), piece("/other/data", 550_000)))
 			w.leak(next)
+			r.refuses("znodes")
 			if percent := r.p.memory.Use().Total() * 100 / smallLimit; percent < 85 || percent >= 95 {
 				t.Errorf("the leak ends at %d %%", percent)
 			}
@@ -150,6 +159,7 @@ func TestAtTheDataLimit(t *testing.T) {
 			w.does(all(mk("/a", 0), piece("/a/x", 100_000), mk("/b", 0), piece("/b/x", 1000), mk("/b/own", 0)))
 			w.does(setACL("/b/own", ownACL(1, 10)))
 			r.limitData(70_000, 0)
+			r.refuses()
 			if code := r.connect().does(tc.ask); code != tc.want {
 				t.Errorf("%v, want %v", code, tc.want)
 			}
@@ -318,7 +328,9 @@ func TestWatchesAtTheDataLimit(t *testing.T) {
 			t.Errorf("%v of another client, beside %d watches: %v", s.op, n, code)
 		}
 	}
+	r.refuses("watches")
 	r.p.Detach(leaker.c)
+	r.refuses()
 	other.does(set("/other", "fires", -1))
 	if bytes := r.p.memory.Use().Watches; bytes != 0 {
 		t.Errorf("%d bytes of watches are left", bytes)
@@ -457,11 +469,13 @@ func TestSessionLeaksStopAtTheirHosts(t *testing.T) {
 				t.Fatalf("beside %d hosts, another is refused: %s", hosts, why)
 			}
 		}
+		r.refuses("sessions")
 		most := r.p.memory.Hosts(1)[0]
 		if most.Sessions < 2560/hosts || r.p.memory.Refusals()["many_sessions"] == 0 {
 			t.Errorf("%d hosts: %+v, with the refusals %v", hosts, most, r.p.memory.Refusals())
 		}
 		r.p.sessions.Reset(nil, 0)
+		r.refuses()
 		if left := r.p.memory.Hosts(1); len(left) > 0 {
 			t.Errorf("without sessions, the hosts are %v", left)
 		}

@@ -62,7 +62,7 @@ func TestOnlySilentSendersAreDisconnected(t *testing.T) {
 				sender, waiter := r.connectSocket(SocketState{Unread: tc.unread}), r.connectSocket(SocketState{})
 				r.connect().reserveLargeFrame()
 				sender.reserveLargeFrame()
-				sender.c.AwaitsFrame(tc.idle)
+				sender.c.SetAwaitingFrame(tc.idle)
 				time.AfterFunc(tc.pause, r.p.stopWaiting)
 				if waiter.reserveLargeFrame() || r.p.now() != tc.pause {
 					t.Errorf("the wait ends at %v, want a failure as soon as the server stops", r.p.now())

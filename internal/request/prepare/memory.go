@@ -17,7 +17,7 @@ type Memory interface {
 	Policy() datalimit.Policy
 	Use() datalimit.Use
 	Growth() *datalimit.Growth
-	Allows(why datalimit.Refusal, path string) bool // counts a refusal
+	AllowsWrite(why datalimit.Refusal, path string, more datalimit.Size) bool // counts a refusal
 }
 
 // memoryAllows reports whether the write at path may add that much. The steps of a multi all may,
@@ -34,7 +34,7 @@ func (p *Preparer) memoryAllows(path string, more datalimit.Size) bool {
 		return p.inflight.bySubtree[subtree].Plus(more)
 	})
 	to.Ephemeral = more.Ephemeral == more.All
-	return p.opt.Memory.Allows(policy.Write(after, to), path)
+	return p.opt.Memory.AllowsWrite(policy.Write(after, to), path, more)
 }
 
 // refusedStep judges a multi whose steps have all succeeded, and add more bytes in sum. Its changes begin at that
@@ -55,7 +55,11 @@ func (p *Preparer) refusedStep(steps []Step, from int, more int64) int {
 			}
 			to := p.opt.Memory.Growth().Target(t.path, inFlight)
 			to.Ephemeral = t.grown.held.Ephemeral == t.grown.held.All
-			if !p.opt.Memory.Allows(policy.Write(after, to), t.path) {
+			total := datalimit.Size{All: more}
+			if to.Ephemeral {
+				total.Ephemeral = more
+			}
+			if !p.opt.Memory.AllowsWrite(policy.Write(after, to), t.path, total) {
 				return i
 			}
 		}

@@ -46,6 +46,7 @@ func (a *Admin) diagnostics() answer {
 	for _, h := range a.sessionHosts(1, a.allows("diag", true)) {
 		d.MostSessions = diag.HostFacts{Addr: h.Addr, Sessions: h.Sessions}
 	}
+	d.Memory = new(a.src.Pipeline.MemoryStatus())
 	d.MostGrown = a.mostGrown(a.allows("diag", true))
 	d.Limits = a.ruleFacts()
 	d.Changeable = a.src.InForce().ChangeableValues()

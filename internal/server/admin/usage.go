@@ -56,7 +56,8 @@ func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 		h.Percent = 100 * usage.Value(h.Bytes) / usage.Value(limit) // unknown without a limit
 		list = append(list, h)
 	}
-	add(usage.Holder{Kind: usage.AllData}, pipeline.Held{Bytes: account.Use().Total()})
+	server := usage.Holder{Kind: usage.AllData, MemoryStatus: a.src.Pipeline.MemoryStatus()}
+	add(server, pipeline.Held{Bytes: account.Use().Total()})
 	for _, z := range account.TopZnodes(usage.Listed) {
 		h := usage.Holder{Kind: usage.Znodes, Name: z.Path, GrownAt: z.GrownAt}
 		if !named {

@@ -1639,7 +1639,7 @@ components:
         rules: { type: array, description: "The keys limit.NAME of each member, the most held first.", items: { $ref: "#/components/schemas/LoadRule" } }
         memory:
           type: array
-          description: The member whose data is nearest to its limit, and then the top znodes, clients and hosts, by their growth and then by their size.
+          description: The member that refuses growth, or else is nearest to its limit, and then the top znodes, clients and hosts, by their growth and then by their size.
           items:
             type: object
             required: [kind, name, bytes, percent_of_limit]
@@ -1651,6 +1651,8 @@ components:
               bytes: { type: integer, format: int64 }
               grown_bytes: { type: integer, format: int64, description: Since memory became short. }
               grown_at: { type: string, description: The subtree of a top znode that has nearly all of its growth. }
+              low_memory: { type: boolean, description: The member warns that memory is short. }
+              refusing: { type: array, items: { type: string, enum: [znodes, watches, sessions] }, description: The kinds whose growth the member refuses. }
               percent_of_limit: { $ref: "#/components/schemas/Figure" }
     LoadRule:
       type: object

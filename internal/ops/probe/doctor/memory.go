@@ -5,6 +5,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"paddock/internal/data/datalimit"
 )
@@ -13,27 +14,17 @@ import (
 type dataMemory struct {
 	use                     datalimit.Use
 	limit, warnFrom, memory int64
-	refused                 bool // at some time since the start
 }
 
 func (s *server) dataMemory() dataMemory {
 	bytes := func(kind string) int64 { return int64(s.metrics[kind+"_paddock_data_bytes"]) }
-	refusals := 0.0
-	for why := datalimit.None + 1; why < datalimit.Refusals; why++ {
-		refusals += s.metrics[why.String()+"_paddock_refused_total"]
-	}
 	return dataMemory{
 		use: datalimit.Use{Tree: bytes("znodes") + bytes("acls"), Watches: bytes("watches"),
 			Sessions: bytes("sessions"), Connections: bytes("connections")},
 		limit:    int64(s.metrics["paddock_data_limit_bytes"]),
 		warnFrom: int64(s.metrics["paddock_data_warning_bytes"]),
 		memory:   int64(s.metrics["paddock_memory_bytes"]),
-		refused:  refusals > 0,
 	}
-}
-
-func (m dataMemory) policy() datalimit.Policy {
-	return datalimit.New(datalimit.Settings{Limit: m.limit, Memory: m.memory})
 }
 
 // capacity returns how much data the server is made for, or 0 if that is unknown.
@@ -47,24 +38,17 @@ func (m dataMemory) capacity() int64 {
 
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
-// effect says what a server in that role does near its limit. Only the leader refuses writes.
-func (m dataMemory) effect(role string) (level, effect string) {
-	policy, use := m.policy(), m.use
-	if m.refused { // a leak stops one request short of its bound
-		use.Tree += min(1<<20, m.limit/20)
+// memoryVerdict returns what the server says that it refuses.
+func (s *server) memoryVerdict() (level, effect string) {
+	switch {
+	case s.diag == nil || s.diag.Memory == nil:
+		return warning, "the server's log says whether growth is refused"
+	case len(s.diag.Memory.Refusing) > 0:
+		return failure, "growth is refused for " + strings.Join(s.diag.Memory.Refusing, ", ")
+	case s.role() == "follower" || s.role() == "observer":
+		return warning, "only the leader refuses writes"
 	}
-	refusesWrites := policy.Tight(use)
-	switch learner := role == "follower" || role == "observer"; {
-	case !policy.SessionsFit(use):
-		return failure, "hosts whose sessions have grown get no more"
-	case refusesWrites && learner:
-		return warning, "only the leader refuses writes, but this server would if it led"
-	case refusesWrites:
-		return failure, "growth is refused"
-	case !policy.WatchesFit(use, 0):
-		return failure, "clients whose watches have grown get no more"
-	}
-	return warning, "growth is refused from 90% on"
+	return warning, "no request is being refused"
 }
 
 // mostGrown returns the end of a sentence that names who has grown most, or "".
@@ -81,12 +65,12 @@ func (s *server) mostGrown() string {
 func (e *exam) checkMemory(s *server) {
 	m := s.dataMemory()
 	used := m.use.Total()
-	switch {
-	case m.policy().Short(m.use):
-		level, effect := m.effect(s.role())
+	nearLimit := m.limit > 0 && used >= datalimit.Warning(m.limit)
+	switch level, effect := s.memoryVerdict(); {
+	case level == failure || nearLimit:
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s%s",
-			mebibytes(used), 100*used/m.limit, effect, s.mostGrown()).
-			advise("paddock top and the server's log name what has grown. " +
+			mebibytes(used), 100*used/max(m.limit, 1), effect, s.mostGrown()).
+			advise("paddock top and the server's log name what has grown, which may be on another member. " +
 				"Delete what has leaked, or raise memory.dataLimit and the memory.")
 	case m.warnFrom > 0 && used >= m.warnFrom:
 		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, ZOO_HEAP_SIZE, memory.high "+

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/data/datalimit"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
+	"paddock/zk"
 )
 
 func TestMemory(t *testing.T) {
@@ -58,41 +58,35 @@ func TestSessionsNameTheirHost(t *testing.T) {
 			}
 			sessions.SetHost(sessions.AddLocal(id+1, 3_600_000, 0), "10.0.0.7")
 		}
-		newClinic(t).finds(files(e), `error memory .* hosts whose sessions have grown get no more; .* 1.0 MiB in 4100 sessions of 10.0.0.7`)
+		newClinic(t).finds(files(e), `warning memory .* no request is being refused; .* 1.0 MiB in 4100 sessions of 10.0.0.7`)
 		report, err := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}.Ask(t.Context(), s.Addr(), "tops")
 		must(t, err)
 		has(t, report, `"kind":"sessions","name":"10.0.0.7","sessions":4100`)
 	})
 }
 
-func TestEffectOfMemory(t *testing.T) {
-	const limit = 100 << 20
-	for _, tt := range []struct {
-		role          string
-		tree, watches int64 // percent
-		want          string
-	}{
-		{"leader", 85, 0, "warning: growth is refused from 90% on"},
-		{"leader", 95, 0, "error: growth is refused"},
-		{"standalone", 95, 0, "error: growth is refused"},
-		{"observer", 95, 0, "warning: only the leader refuses writes, but this server would if it led"},
-		{"leader", 10, 85, "error: clients whose watches have grown get no more"},
-		{"follower", 10, 85, "error: clients whose watches have grown get no more"},
-	} {
-		m := dataMemory{use: datalimit.Use{Tree: tt.tree << 20, Watches: tt.watches << 20}, limit: limit}
-		if level, effect := m.effect(tt.role); level+": "+effect != tt.want {
-			t.Errorf("%+v: %s: %s", tt, level, effect)
+func TestMemoryFindingFollowsTheServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options("4lw.commands.whitelist=*", "memory.dataLimit=1M"))
+		e.Start()
+		c := connect(t, e.Addr(e.Leader()))
+		write := func(path string, bytes int) error {
+			_, err := c.Create(t.Context(), path, make([]byte, bytes), zk.OpenACL, 0)
+			time.Sleep(2 * time.Second) // until all members have it
+			return err
 		}
-	}
-}
-
-func TestLeakJustBelowItsBound(t *testing.T) {
-	for refused, want := range map[bool]string{false: warning, true: failure} {
-		m := dataMemory{use: datalimit.Use{Tree: 90<<20 - 1000}, limit: 100 << 20, refused: refused}
-		if level, effect := m.effect("leader"); level != want {
-			t.Errorf("after a refusal (%v): %s: %s", refused, level, effect)
+		const follower = `warning memory .* only the leader refuses writes`
+		must(t, write("/old", 400_000))
+		must(t, write("/new", 450_000))
+		newClinic(t).finds(files(e), follower, follower, `warning memory .* no request is being refused`)
+		if write("/more", 200_000) == nil {
+			t.Fatal("a write beyond the limit is accepted")
 		}
-	}
+		newClinic(t).finds(files(e), `error memory .* 8\d% of memory.dataLimit: growth is refused for znodes`, follower, follower)
+		must(t, c.Delete(t.Context(), "/old", -1))
+		must(t, write("/more", 200_000))
+		newClinic(t).finds(files(e))
+	})
 }
 
 func TestCapacity(t *testing.T) {

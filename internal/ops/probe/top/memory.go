@@ -31,10 +31,12 @@ func holders(reports []usage.Report) (all []usage.Holder) {
 	})
 }
 
-// topHolders returns the fullest server, and the first n holders in any server.
+// topHolders returns the fullest server, and the first n holders in any server. A server that refuses growth counts
+// as the fullest.
 func topHolders(all []usage.Holder, n int) []usage.Holder {
 	isServer := func(h usage.Holder) bool { return h.Kind == usage.AllData }
-	fullest := slices.IndexFunc(all, isServer)
+	refuses := func(h usage.Holder) bool { return len(h.Refusing) > 0 }
+	fullest := max(slices.IndexFunc(all, isServer), slices.IndexFunc(all, refuses))
 	if fullest < 0 {
 		return nil
 	}

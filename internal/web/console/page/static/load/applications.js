@@ -58,9 +58,6 @@ function rulesTable(name, rules) {
 
 const mostHolders = 8;
 
-/** From this percentage of the data limit on, the server warns too. */
-const nearLimit = 80;
-
 /**
  * @param {Holder[]} holders The fullest server first, and then by their growth.
  * @param {string} chroot
@@ -68,6 +65,7 @@ const nearLimit = 80;
 export function memoryCard([server, ...holders], chroot) {
   if (!server) return null;
   const percent = server.percent_of_limit;
+  const low = server.low_memory ?? (percent ?? 0) >= 80; // servers up to 0.2.0 report no verdict
   // The names are the whole server's, so below a chroot they lead nowhere.
   const pathOrLink = (/** @type {string} */ path) =>
     (chroot || path.endsWith('(hidden)') ? pathText(path) : znodeLink(path));
@@ -78,7 +76,8 @@ export function memoryCard([server, ...holders], chroot) {
   return card('Memory',
     [
       h('span', { class: 'muted' }, `${bytes(server.bytes)} on `, h('span', { class: 'mono' }, server.name), percent === null && ', which has no data limit'),
-      percent !== null && h('span', { class: 'row gauge' }, share(percent, percent < nearLimit ? 'good' : 'bad'), h('span', { class: 'muted' }, 'of its data limit')),
+      percent !== null && h('span', { class: 'row gauge' }, share(percent, low ? 'bad' : 'good'), h('span', { class: 'muted' }, 'of its data limit')),
+      server.refusing && h('strong', {}, `Growth is refused for ${server.refusing.join(', ')}`),
     ],
     table('Holders of memory', [
       { title: 'Holder', class: 'wide', cell: nameOf },
