@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
@@ -72,6 +73,25 @@ func (r *release) start(args ...string) (succeeds func()) {
 	done := make(chan error, 1)
 	go func() { _, err := r.run(args...); done <- err }()
 	return func() { r.t.Helper(); must(r.t, <-done) }
+}
+
+// These are the steps of docs/operate/kubernetes.md#upgrade-while-a-pod-is-down.
+func TestUpgradeWhilePodIsDown(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.do(upgrade(chart, quick)...)
+	r.settles("install", 3, 0)
+	healthy := r.servers()[1:]
+	r.pause(0, 2)
+
+	r.do(upgrade(chart, "podAnnotations.revision=second,updateStrategy.type=OnDelete", noWait)...)
+	r.do("kubectl", "delete", "pod", r.name+"-0", "--wait=false")
+	r.awaitField("{.status.updatedReplicas}", 1)
+	r.awaitField("{.status.readyReplicas}", 3)
+	must(t, unless(slices.Equal(r.servers()[1:], healthy), "a healthy pod was replaced while another was down"))
+
+	r.do(upgrade(chart, "updateStrategy.type=RollingUpdate")...)
+	r.settles("the rest of the upgrade", 3, 0)
 }
 
 func TestFailedShrinkAndPausedFollower(t *testing.T) {
