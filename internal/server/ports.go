@@ -100,7 +100,7 @@ func portError(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// openUnusedPort is for the start only: during a move, the check would find this server's own port.
+// openUnusedPort is for the start only: after a reconfig, the probe would find this server's own port.
 func (s *Server) openUnusedPort(addr string) (net.Listener, error) {
 	if s.net == nil {
 		if err := sock.CheckNotServed(addr); err != nil {

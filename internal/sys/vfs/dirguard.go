@@ -89,7 +89,7 @@ func (d pinnedDir) replaced() bool {
 	return !os.SameFile(pinned, current)
 }
 
-// Wrap returns f with a Check before each call that modifies a file by name. Open files need
+// Wrap returns f with a Check before each call that opens or modifies a file by name. Open files need
 // no check, since they stay in the original directory.
 func (g *DirGuard) Wrap(f FS) FS { return guardedFS{f, g} }
 
@@ -99,10 +99,8 @@ type guardedFS struct {
 }
 
 func (f guardedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	if flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) != 0 {
-		if err := f.guard.Check(); err != nil {
-			return nil, err
-		}
+	if err := f.guard.Check(); err != nil { // also for reads: a leader must not send another disk's logs
+		return nil, err
 	}
 	return f.FS.OpenFile(name, flag, perm)
 }

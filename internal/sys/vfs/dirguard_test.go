@@ -21,6 +21,10 @@ func TestDirGuard(t *testing.T) {
 			}
 			return file.Close()
 		},
+		"read": func(f FS) error {
+			_, err := ReadFile(f, "data/file")
+			return err
+		},
 		"rename": func(f FS) error { return f.Rename("data/file", "data/new") },
 		"link":   func(f FS) error { return f.Link("data/file", "data/new") },
 		"remove": func(f FS) error { return f.Remove("data/file") },
