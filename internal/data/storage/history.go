@@ -144,7 +144,7 @@ func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.
 }
 
 // dropExpired returns the snapshots from the last one that is older than Options.History. The age of a
-// future-dated snapshot is unknown, so the later ones decide.
+// future-dated snapshot is unknown, so it expires when a later snapshot does.
 func (s *Store) dropExpired(logs, snapshots []File, now time.Time) []File {
 	first := 0
 	for i := 1; i < len(snapshots); i++ {

@@ -18,26 +18,37 @@ func (r *rig) misdate(c *chain, ahead time.Duration) {
 }
 
 func TestMisdatedChainIsNotPreferred(t *testing.T) {
-	for name, ahead := range map[string]time.Duration{"still ahead": 365 * day, "date has passed": 3 * time.Hour} {
-		t.Run(name, func(t *testing.T) {
-			inMemory(t, func(r *rig) {
-				afterTheLogs()
-				r.runAfter(0, "1")
-				r.runAfter(day, "1 2")
-				r.serve(late)
-				r.runAfter(time.Hour, "1 2")
-				r.misdate(r.chains()[0], ahead)
-				time.Sleep(2 * time.Hour)
-				r.wantRestored("10m", "0x43")
+	inMemory(t, func(r *rig) {
+		afterTheLogs()
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.serve(late)
+		r.runAfter(time.Hour, "1 2")
+		r.misdate(r.chains()[0], 3*time.Hour)
+		time.Sleep(time.Hour)
+		r.wantRestored("10m", "0x43")
 
-				newest := r.chains()[1]
-				must(r.T, newest.load(r.Context()))
-				newest.Files[0].Time = time.Now().Add(day)
-				must(r.T, newest.putManifest(r.Context(), newest.Manifest))
-				r.wantRestored("10m", "0x43")
-			})
-		})
-	}
+		newest := r.chains()[1] // its snapshot was written under the same clock
+		must(r.T, newest.load(r.Context()))
+		newest.Files[0].Time = time.Now().Add(time.Hour)
+		must(r.T, newest.putManifest(r.Context(), newest.Manifest))
+		r.wantRestored("10m", "0x43")
+	})
+}
+
+// If both dates are in the past, either may be the wrong one.
+func TestChainsDatedOutOfOrderAreAmbiguous(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		afterTheLogs()
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.serve(late)
+		r.runAfter(time.Hour, "1 2")
+		r.misdate(r.chains()[1], -365*day)
+		_, err := r.restored("2h")
+		wantText(r.T, err, "is ambiguous")
+		r.wantRestored("0x20", "0x20")
+	})
 }
 
 func TestMisdatedChainExpiresWithItsSuccessor(t *testing.T) {

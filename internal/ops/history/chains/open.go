@@ -216,7 +216,7 @@ func (s *Source) open(ctx context.Context, c *chain) (*past.Files, error) {
 // choose returns the index of a loaded chain.
 func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Moment) (int, error) {
 	found := len(all) - 1
-	var passed manifest.Zxid // a newer chain shows that this transaction happened before until
+	var ended *chain // the newest chain that is dated entirely before until
 	for i, c := range slices.Backward(all) {
 		if until.IsLatest() {
 			break
@@ -227,14 +227,18 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 		} else if err != nil {
 			return 0, err
 		}
-		if passed != 0 && c.Last <= passed { // whatever its dates say
+		superseded := ended != nil && c.Last < ended.Last
+		if superseded && until.Incomparable(c.Time) {
 			continue
 		}
 		if s.endsBefore(ctx, c, until) {
-			if s.beginsBy(ctx, c, until) {
-				passed = c.Last
+			if ended == nil && s.beginsBy(ctx, c, until) {
+				ended = c
 			}
 			continue
+		}
+		if superseded {
+			return 0, fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid or a chain", until, c, ended)
 		}
 		found = i
 		if s.beginsBy(ctx, c, since) {

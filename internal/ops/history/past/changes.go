@@ -99,6 +99,7 @@ func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, g
 	if s.start.IsLatest() {
 		s.start = AtZxid(0)
 	}
+	s.beforeStart, s.byEnd = f.Includer(ctx, s.start), f.Includer(ctx, q.Until)
 	if err := l.walk(s.start, s.step); err != nil && !(s.ended && errors.As(err, new(*manifest.Flaw))) {
 		return l.withRanges(err)
 	}
@@ -116,13 +117,18 @@ type search struct {
 	each   func(Change) error
 	gap    func(Gap) error
 
+	beforeStart, byEnd func(Point) (bool, error)
+
 	missing *Gap // not reported yet: the next step may extend it, or show that it is before start
 	ended   bool // the files have reached the end of the range
 	opened  map[int64]time.Time
 }
 
 func (s *search) step(st step) error {
-	early, late := s.start.Includes(st.to), !s.Until.Includes(st.to)
+	// A change that cannot be placed is listed, so that the user can pick a zxid.
+	early, _ := s.beforeStart(st.to)
+	byEnd, unplaced := s.byEnd(st.to)
+	late := !byEnd && unplaced == nil
 	s.ended = late || s.Until == AtZxid(st.to.Zxid)
 	switch {
 	case early, s.Since == AtZxid(st.to.Zxid) && st.txn != nil:

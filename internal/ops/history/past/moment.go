@@ -126,8 +126,8 @@ const maxSkew = time.Minute
 // InFuture reports whether t cannot have happened yet, so a wrong clock has recorded it.
 func InFuture(t time.Time) bool { return time.Until(t) > maxSkew }
 
-// Incomparable reports whether m is a past time and t is from a wrong clock. What t dates may
-// then have happened on either side of m.
+// Incomparable reports whether m is a past time and t is from a wrong clock. An event stamped t
+// may then precede or follow m.
 func (m Moment) Incomparable(t time.Time) bool {
 	return m.kind == byTime && InFuture(t) && !InFuture(m.time)
 }

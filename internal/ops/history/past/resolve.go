@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"paddock/proto"
 )
@@ -22,6 +23,19 @@ func (f *Files) Resolve(ctx context.Context, m Moment) (Point, error) {
 	}
 	p, _, err := l.resolve(m)
 	return p, err
+}
+
+// Includer returns a function like m.Includes that places a future-dated transaction by its position in the logs.
+// The function fails if that leaves m ambiguous.
+func (f *Files) Includer(ctx context.Context, m Moment) func(Point) (bool, error) {
+	resolve := sync.OnceValues(func() (Point, error) { return f.Resolve(ctx, m) })
+	return func(p Point) (bool, error) {
+		if !m.Incomparable(p.Time) {
+			return m.Includes(p), nil
+		}
+		last, err := resolve()
+		return err == nil && p.Zxid <= last.Zxid, err
+	}
 }
 
 // CheckBegun refuses a time before the first transaction, for a command that writes. The empty snapshot of a new
@@ -69,9 +83,9 @@ func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 	if reached := next != nil || m == AtZxid(at.Zxid); err != nil && !(damaged && reached) {
 		return at, false, l.withRanges(err)
 	}
-	if r.misdated != nil && !next.gap && m.order(at) != 0 {
+	if r.lastFutureWrite != nil && !next.gap && m.order(at) != 0 {
 		return at, false, fmt.Errorf("%s is ambiguous, because the changes after %s up to %s are dated in the future: name a zxid",
-			m, at, r.misdated)
+			m, at, r.lastFutureWrite)
 	}
 	return at, next == nil && !damaged, l.check(m, at, next)
 }
@@ -81,10 +95,10 @@ type resolver struct {
 	*listing
 	moment Moment
 
-	at       Point  // the last that the moment includes
-	next     *step  // the step after at
-	later    *Point // the first after at with a plausible time
-	misdated *Point // the last znode write between at and later
+	at              Point  // the last that the moment includes
+	next            *step  // the step after at
+	nextTrusted     *Point // the first after at with a plausible time
+	lastFutureWrite *Point // the last znode write between at and nextTrusted
 }
 
 func (r *resolver) step(s step) error {
@@ -97,11 +111,11 @@ func (r *resolver) step(s step) error {
 	case r.next == nil:
 		r.at = s.to
 	case !s.to.logged: // a file's time says nothing about the leader's clock
-	case r.later != nil:
-		return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", r.moment, r.later, s.to)
+	case r.nextTrusted != nil:
+		return fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid", r.moment, r.nextTrusted, s.to)
 	default:
 		r.Warnf("%s is dated in the future, but happened before %s", r.next.to, s.to)
-		r.at, r.next, r.misdated = s.to, nil, nil
+		r.at, r.next, r.lastFutureWrite = s.to, nil, nil
 	}
 	return nil
 }
@@ -112,12 +126,19 @@ func (r *resolver) exclude(s step) {
 		r.next = new(s)
 	}
 	switch {
-	case r.later != nil:
+	case r.nextTrusted != nil:
 	case !r.moment.Incomparable(s.to.Time):
-		r.later = new(s.to)
-	case s.txn != nil && !s.to.failed && s.txn.Type != proto.OpCreateSession && s.txn.Type != proto.OpCloseSession:
-		r.misdated = new(s.to)
+		r.nextTrusted = new(s.to)
+	case s.txn != nil && !s.to.failed && changesZnodes(s.txn):
+		r.lastFutureWrite = new(s.to)
 	}
+}
+
+func changesZnodes(t *proto.Txn) bool {
+	if closed, ok := t.Body.(*proto.CloseSessionTxn); ok {
+		return len(closed.Paths) > 0
+	}
+	return t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }
 
 // checkLookalike refuses an age such as 1d beside a file such as log.1d. Somebody who has copied the zxid from

@@ -219,6 +219,8 @@ func TestClockThatWasAhead(t *testing.T) {
 	s.wantTree(second(50), "is ambiguous")
 	s.wantTree(second(65), "[/a /b /c /d /e]")
 	s.wantTree(second(80), "is ambiguous")
+	s.wantChanges(Query{Since: second(30), Until: second(65)}, "create /c", "create /d", "create /e")
+	s.wantChanges(Query{Since: second(65)}, "create /f", "create /g")
 }
 
 // A host that boots with its clock behind begins a log with that time.

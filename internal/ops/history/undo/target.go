@@ -105,11 +105,17 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 		return err
 	}
 	s.edits.interrupt() // a gap may hide the changes of others
-	return s.run(ctx, func(c past.Change, z *znode) {
+	byEnd := s.files.Includer(ctx, s.Until)
+	var ambiguous error
+	err := s.run(ctx, func(c past.Change, z *znode) {
 		if s.gap != nil {
 			return
 		}
-		selected := c.Txn != proto.OpDeleteContainer && s.HasPoint(c.Point) && s.HasSession(c.Session)
+		inRange := s.HasPoint(c.Point)
+		if s.Until.Incomparable(c.Point.Time) {
+			inRange, ambiguous = byEnd(c.Point)
+		}
+		selected := c.Txn != proto.OpDeleteContainer && inRange && s.HasSession(c.Session)
 		deleted := selected && z != nil && c.Op == change.Delete
 		if deleted {
 			s.found[z.path] = z
@@ -119,6 +125,7 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 			s.first, s.last = cmp.Or(s.first, c.Point), c.Point
 		}
 	})
+	return cmp.Or(err, ambiguous)
 }
 
 func (s *search) gapInRange() bool { return s.gap != nil && s.Until.IsAfter(s.gap.After) }
