@@ -18,6 +18,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/limit"
 	"paddock/internal/data/session"
+	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/znodes/dial"
 )
@@ -92,10 +93,17 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 				return &exitError{2, fmt.Errorf("--admin: %w", err)}
 			}
 			c.AsOwner = true
+			var lookupErr error
 			if !cmd.Flags().Changed("admin") {
-				c.Admin = c.OrLocate(cmd.Context(), "127.0.0.1:2181")
+				lookupErr = c.findAdminServer(cmd.Context())
 			}
-			err := run(cmd.Context(), &c, args)
+			if errors.Is(lookupErr, local.ErrSeveral) {
+				return lookupErr
+			}
+			err := run(cmd.Context(), &c, args) // even after lookupErr: keep-members waits for a server that is starting
+			if _, usage := errors.AsType[*exitError](err); err != nil && !usage {
+				err = errors.Join(err, lookupErr)
+			}
 			if advice := control.Advice(err); advice != "" {
 				return fmt.Errorf("%w\n%s", err, advice)
 			}

@@ -35,6 +35,8 @@ type backupFlags struct {
 	json     bool
 	settings dial.Settings
 	schedule scheduleFlags
+
+	usesDefault bool // an earlier run has read the default of --from
 }
 
 func backupCommand() *cobra.Command {
@@ -45,6 +47,8 @@ func backupCommand() *cobra.Command {
 		Long: `Copy the snapshots and logs of a server, which may be running, up to its last committed
 transaction. If DIR has a backup already, add what it lacks. With -, write a tar archive
 to standard output, and the report to standard error.
+
+` + localHelp + `
 
 In S3, and with --every or --keep-for, the target holds chains: full backups with their increments.
 Keys, region and endpoint come from Amazon's variables and files, such as AWS_ENDPOINT_URL.
@@ -134,22 +138,33 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 	return b.schedule.check(*b.from, args[0])
 }
 
+// openSource looks for the local server only until it has a source, so that --every never moves to another server.
+func (b *backupFlags) openSource(ctx context.Context) (*past.Files, error) {
+	switch {
+	case b.named:
+		return openFiles(*b.from)
+	case b.server != "" || b.usesDefault:
+		return openDefaultFiles(ctx, cmp.Or(b.server, dial.DefaultServer), &b.settings)
+	}
+	files, s, err := openLocalFiles(ctx, &b.settings)
+	if s != nil {
+		*b.from, b.named = s.Source, true
+	}
+	b.usesDefault = s == nil && err == nil
+	return files, err
+}
+
 // openServer completes b.Options.
 func (b *backupFlags) openServer(ctx context.Context) error {
-	files, err := openFiles(*b.from)
+	if err := load(&b.settings); err != nil {
+		return err
+	}
+	files, err := b.openSource(ctx)
 	if err != nil {
 		return err
 	}
 	if err := b.From(ctx, files); err != nil {
 		return err
-	}
-	if err := load(&b.settings); err != nil {
-		return err
-	}
-	if !b.named {
-		if err := checkDefaultSource(ctx, files, cmp.Or(b.server, dial.DefaultServer), &b.settings); err != nil {
-			return err
-		}
 	}
 	var found *evidence.Finding // one comparison serves all attempts of a run
 	b.Srvr = func() (words.Srvr, error) {

@@ -133,7 +133,9 @@ func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, 
 		return chains.Report{}, err
 	}
 	run := *b
-	if err := run.openServer(ctx); err != nil {
+	err = run.openServer(ctx)
+	b.named, b.usesDefault = run.named, run.usesDefault
+	if err != nil {
 		return chains.Report{}, err
 	}
 	run.KeepFor = b.schedule.keepFor

@@ -25,6 +25,7 @@ import (
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/local"
 	"paddock/internal/security/certs"
 	"paddock/internal/security/secret"
 	"paddock/internal/security/tlsconf"
@@ -42,8 +43,8 @@ It demands a login if it has credentials or files, or listens beyond loopback. T
 address then has a token, which programs send as "Authorization: Bearer TOKEN". It logs
 each write with the caller's login and address.
 
-Without --server and --from, History reads the data of a plain "paddock server". Only History
-then demands the token.
+Without --server and --from, History reads the files of the local server: a plain "paddock server",
+or that of the package, the archive or the container. Only History then demands the token.
 
 For several ensembles, repeat --server with NAME= before each connect string. NAME= also
 gives one ensemble its --from, --clients, --admin or --client-configuration. Other flags
@@ -129,26 +130,60 @@ func (o *consoleFlags) complete(ctx context.Context, listenGiven bool) (err erro
 	if err := o.chooseLogin(); err != nil {
 		return err
 	}
-	o.takeDefaultFiles(ctx)
+	return o.takeDefaultFiles(ctx)
+}
+
+// takeDefaultFiles gives a console without a target the local server's files. They always demand the token,
+// since other users of the machine may not read them. If nothing else demands it, programs still need none.
+func (o *consoleFlags) takeDefaultFiles(ctx context.Context) error {
+	namesNothing := len(o.servers)+len(o.from) == 0 && o.properties == ""
+	if !namesNothing || o.noLogin {
+		return nil
+	}
+	e := o.Ensembles[0]
+	if err := attachLocalServer(ctx, e); err != nil {
+		return err
+	}
+	if e.From != "" && o.Token == "" {
+		o.Token, o.TokenOnlyForFiles = rand.Text(), true
+	}
 	return nil
 }
 
-// takeDefaultFiles gives the console of a plain "paddock server" that server's files. They always demand the token,
-// since other users of the machine may not read them. If nothing else demands it, programs still need none.
-func (o *consoleFlags) takeDefaultFiles(ctx context.Context) {
-	namesNothing := len(o.servers)+len(o.from) == 0 && o.properties == ""
-	if !namesNothing || o.noLogin {
-		return
+// attachLocalServer sets the files of e, and its address if nothing listens at the default.
+// It never takes the server's credentials, because the console acts for other people.
+func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
+	belongs := func(files *past.Files) bool {
+		return checkDefaultSource(ctx, files, e.Login.Servers, &e.Login.Settings) == nil
 	}
-	e := o.Ensembles[0]
-	files := &past.Files{DataDir: config.DefaultDataDir(os.Getenv)}
-	if checkDefaultSource(ctx, files, e.Login.Servers, &e.Login.Settings) != nil {
-		return
+	closed := isClosed(ctx, e.Login.Servers)
+	if dir := config.DefaultDataDir(os.Getenv); belongs(&past.Files{DataDir: dir}) {
+		e.From = dir
+		if !closed || e.Admin != nil { // --admin is meant for the default server
+			return nil
+		}
 	}
-	e.From = files.DataDir
-	if o.Token == "" {
-		o.Token, o.TokenOnlyForFiles = rand.Text(), true
+	s, err := findLocalServer()
+	switch {
+	case errors.Is(err, local.ErrSeveral) && closed:
+		return fmt.Errorf("name the server with --server and --from: %w", err)
+	case err != nil && closed: // a plain server may start later
+		return nil
+	case err != nil:
+		printWarning("History needs --from: " + err.Error())
+		return nil
+	case closed:
+		e.Login.Servers = s.ClientAddr(e.Login.TLS() != nil)
+		if e.Login.Servers == "" {
+			return errors.New(needsTLS)
+		}
+	case !belongs(&past.Files{DataDir: s.DataDir, LogDir: s.LogDir}):
+		printWarning(fmt.Sprintf("History needs --from: %s is not the local server %s", e.Login.Servers, s))
+		return nil
 	}
+	announceLocalServer(s)
+	e.From = s.Source
+	return nil
 }
 
 // readProperties lets the flags win over the file.

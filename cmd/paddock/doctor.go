@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/doctor"
 )
 
@@ -22,7 +23,8 @@ to do, and what could not be checked. The servers may be paddock's or Apache's.
 
 With a zoo.cfg, run the command on the server's machine, as its user and with its
 SERVER_JVMFLAGS. It then also reads the data, and loads a second tree (on
-Linux it gives that up before memory runs out). The default is 127.0.0.1:2181.
+Linux it gives that up before memory runs out). The default is 127.0.0.1:2181,
+or else the running server of the package, the archive or the container.
 If one member is named, the command looks for the others. It changes no znode and
 none of the server's files.
 
@@ -31,7 +33,7 @@ line is wrong, and 130 after an interrupt. For TLS it also reads CLIENT_JVMFLAGS
 
 func doctorCommand() *cobra.Command {
 	var ask askFlags
-	opt := doctor.Options{Env: os.Getenv}
+	opt := doctor.Options{Env: os.Getenv, Environ: os.Environ()}
 	cmd := &cobra.Command{
 		Use:     "doctor [zoo.cfg | HOST:PORT]...",
 		Short:   "say what is wrong with servers, and what to do",
@@ -48,12 +50,42 @@ func doctorCommand() *cobra.Command {
 				opt.Addrs = nil // not the default server
 			}
 			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
+			if len(opt.Files)+len(args)+len(ask.servers) == 0 {
+				if err := examineLocalServer(cmd.Context(), &opt); err != nil {
+					return err
+				}
+			}
 			return runDoctor(cmd, opt, ask.json)
 		},
 	}
 	ask.define(cmd, 5*time.Second)
 	cmd.Flags().StringSliceVar(&opt.Skip, "skip", nil, "leave out these `checks`: "+strings.Join(doctor.Checks, ", "))
 	return cmd
+}
+
+// examineLocalServer replaces the default address in opt if nothing listens there. It adds no file to an address
+// that works: the checks of the files load a second tree, and may change the exit status that a script relies on.
+func examineLocalServer(ctx context.Context, opt *doctor.Options) error {
+	if !isClosed(ctx, opt.Addrs[0]) {
+		if s, err := findLocalServer(); err == nil && s.Config != nil {
+			fmt.Fprintf(os.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor %s\n", s.Source)
+		}
+		return nil
+	}
+	s, err := useLocalServer("its zoo.cfg or HOST:PORT")
+	switch {
+	case errors.Is(err, local.ErrSeveral):
+		return err
+	case err != nil: // the report says that the default is down
+		fmt.Fprintln(os.Stderr, "paddock:", err)
+	case s.Config != nil:
+		opt.Files, opt.Addrs, opt.Env = []string{s.Source}, nil, s.Getenv
+	case s.ClientAddr(opt.TLS != nil) == "":
+		return errors.New(needsTLS)
+	default:
+		opt.Addrs = []string{s.ClientAddr(opt.TLS != nil)}
+	}
+	return nil
 }
 
 func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {

@@ -149,16 +149,19 @@ func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.
 	from := fromFlag(cmd)
 	cmd.Flags().BoolVar(&opt.json, "json", false, "print one JSON object a line")
 	cmd.Long = fmt.Sprintf("%s\n\nIt reads the logs and snapshots of a server, which may be running.\n%s\n"+
-		"The exit status is 1 if %s, and 2 after an error.", cmd.Short, momentHelp, finding)
+		"The exit status is 1 if %s, and 2 after an error.", cmd.Short, localHelp+"\n"+momentHelp, finding)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		endOnSignals() // nothing is written, and a pipe may block
 		since, until := opt.Since, opt.Until
 		if cmd.Name() == "diff" && since.IsLatest() { // there it means now, and not the beginning
 			since, until = until, since
 		}
-		files, err := openPeriod(*from, since, until)
-		if err == nil && !cmd.Flags().Changed("from") {
-			err = checkDefaultSource(cmd.Context(), files, dial.DefaultServer, new(dial.Settings))
+		var files *past.Files
+		var err error
+		if cmd.Flags().Changed("from") {
+			files, err = openPeriod(*from, since, until)
+		} else {
+			files, _, err = openLocalFiles(cmd.Context(), new(dial.Settings))
 		}
 		if err != nil && cmd.Name() == "get" && !cmd.Flags().Changed("from") {
 			err = fmt.Errorf("%w\n%s", err, liveGetHint(opt.Path))

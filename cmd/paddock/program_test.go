@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -27,10 +28,14 @@ const mainVariable = "PADDOCK_TEST_MAIN"
 // impatientVariable keeps the program's short waits, for a test that needs one to end.
 const impatientVariable = "PADDOCK_TEST_IMPATIENT"
 
+// etcVariable replaces /etc, so that no test finds a package that is installed on the machine.
+const etcVariable = "PADDOCK_TEST_ETC"
+
 // TestMain makes the test binary the program itself where a test asks for that. The tests of this
 // package check the wiring of the program, so they use real processes, sockets and disks.
 func TestMain(m *testing.M) {
 	useTestSRV()
+	etcDir = cmp.Or(os.Getenv(etcVariable), os.DevNull)
 	if os.Getenv(impatientVariable) == "" { // a stall of the machine would end these waits
 		flushTime, healthTime, modeTime = patience, patience, patience
 	}

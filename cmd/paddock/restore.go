@@ -100,12 +100,12 @@ func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 }
 
 func (r *restoreFlags) run(ctx context.Context) error {
+	if r.path != "" {
+		return r.subtree(ctx)
+	}
 	files, err := openPeriod(*r.from, r.at, r.at)
 	if err != nil {
 		return err
-	}
-	if r.path != "" {
-		return r.write(ctx, files, r.path, func() (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
 	}
 	restore := r.online
 	if r.to != "" {
@@ -116,6 +116,18 @@ func (r *restoreFlags) run(ctx context.Context) error {
 		return plainInterrupt(err)
 	}
 	return output.Restored(os.Stdout, r.json, done, r.dryRun)
+}
+
+func (r *restoreFlags) subtree(ctx context.Context) error {
+	if err := load(&r.login); err != nil {
+		return err
+	}
+	files, c, err := r.open(ctx, *r.from, r.at, r.at, r.path)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return r.write(ctx, c, func() (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
 }
 
 func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restore, error) {

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/zk"
 )
 
 func undoCommand() *cobra.Command {
@@ -28,6 +30,8 @@ running server, in one transaction if that fits. It deletes nothing.
 With --values it also takes back changes of values: each znode gets the value that it had
 before them. A value that was changed again, after --until or by another session, stays.
 Without --values the command overwrites nothing.
+
+` + localHelp + `
 
 ` + momentHelp + `
 The exit status is 1 if there is nothing to undo or the command fails, and 2 if the command line is wrong.`,
@@ -49,10 +53,17 @@ The exit status is 1 if there is nothing to undo or the command fails, and 2 if 
 		return w.checkWrite(cmd, args[0])
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		files, err := openPeriod(*from, s.Since, s.Until)
+		if err := load(&w.login); err != nil {
+			return err
+		}
+		files, c, err := w.open(cmd.Context(), *from, s.Since, s.Until, args[0])
+		if err != nil && !w.namedSource && cmd.Context().Err() == nil {
+			files, c, err = w.openLocal(cmd.Context(), args[0], err)
+		}
 		if err != nil {
 			return err
 		}
+		defer c.Close()
 		if s.Path = args[0]; s.HasSession(0) { // here 0 means any session
 			s.Session = nil
 		}
@@ -60,7 +71,7 @@ The exit status is 1 if there is nothing to undo or the command fails, and 2 if 
 		if *values {
 			find = undo.Changed
 		}
-		return w.write(cmd.Context(), files, s.Path, func() (*undo.Target, error) { return find(cmd.Context(), files, s) })
+		return w.write(cmd.Context(), c, func() (*undo.Target, error) { return find(cmd.Context(), files, s) })
 	}
 	return cmd
 }
@@ -96,19 +107,37 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	return undo.CheckPath(path)
 }
 
-// write connects before it calls read, which may take long. read gets the znodes at path from files.
-func (w *writeFlags) write(ctx context.Context, files *past.Files, path string, read func() (*undo.Target, error)) error {
-	if err := load(&w.login); err != nil {
-		return err
+// open opens the files and a session, and checks that they belong together. The login must be loaded.
+func (w *writeFlags) open(ctx context.Context, from string, since, until past.Moment, path string) (*past.Files, *zk.Client, error) {
+	files, err := openPeriod(from, since, until)
+	if err != nil {
+		return nil, nil, err
 	}
 	c, err := w.login.Dial(ctx)
 	if err != nil {
-		return plainInterrupt(err)
+		return nil, nil, plainInterrupt(err)
 	}
-	defer c.Close()
 	if err := checkSource(ctx, files, w.namedSource, c, &w.login, path); err != nil {
-		return plainInterrupt(err)
+		c.Close()
+		return nil, nil, plainInterrupt(err)
 	}
+	return files, c, nil
+}
+
+// openLocal is open for the local server, after the defaults have failed with defaultErr.
+func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr error) (*past.Files, *zk.Client, error) {
+	s, err := useLocalServer("--from (its zoo.cfg) and --server (its address)")
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
+	}
+	if err := logInToLocalServer(&w.login, s); err != nil {
+		return nil, nil, err
+	}
+	return w.open(ctx, s.Source, past.Moment{}, past.Moment{}, path)
+}
+
+// write writes the znodes that read gets from the files.
+func (w *writeFlags) write(ctx context.Context, c *zk.Client, read func() (*undo.Target, error)) error {
 	target, err := read()
 	if err != nil {
 		return plainInterrupt(err)

@@ -34,8 +34,8 @@ func ScriptArgs(args []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(setup.JAASFile()); err == nil && setup.Get("ZOO_CLIENT_USER") != "" {
-		os.Setenv("CLIENT_JVMFLAGS", "-Djava.security.auth.login.config="+setup.JAASFile()+" "+os.Getenv("CLIENT_JVMFLAGS"))
+	if file := setup.ClientJAASFile(); file != "" {
+		os.Setenv("CLIENT_JVMFLAGS", "-Djava.security.auth.login.config="+file+" "+os.Getenv("CLIENT_JVMFLAGS"))
 	}
 	if script == "zkCli.sh" {
 		return append([]string{"paddock", "cli"}, rest...), nil

@@ -2,7 +2,10 @@
 
 package image
 
-import "path/filepath"
+import (
+	"os"
+	"path/filepath"
+)
 
 const jaasKey = "java.security.auth.login.config"
 
@@ -48,4 +51,12 @@ func (s *Setup) logins() {
 // JAASFile returns the file in which Prepare puts the logins of the variables, if there are any.
 func (s *Setup) JAASFile() string {
 	return filepath.Join(filepath.Dir(ConfigFile(s.Get)), ".paddock.jaas")
+}
+
+// ClientJAASFile returns JAASFile if it has a login for the container's own tools, and otherwise "".
+func (s *Setup) ClientJAASFile() string {
+	if _, err := os.Stat(s.JAASFile()); err != nil || s.Get("ZOO_CLIENT_USER") == "" {
+		return ""
+	}
+	return s.JAASFile()
 }

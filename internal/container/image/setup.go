@@ -157,6 +157,15 @@ func (s *Setup) Defaults() map[string]string {
 	return defaults
 }
 
+// DefaultsFor returns the Defaults of a container's environment if file is that container's zoo.cfg, and otherwise nil.
+func DefaultsFor(environ []string, file string) map[string]string {
+	s, err := Read(environ)
+	if err != nil || !config.SameFile(ConfigFile(s.Get), file) {
+		return nil
+	}
+	return s.Defaults()
+}
+
 func (s *Setup) refuse(format string, args ...any) {
 	s.problems = append(s.problems, fmt.Errorf(format, args...))
 }

@@ -97,7 +97,8 @@ func Prove(dataDir string, c net.Conn) (token string, withdraw func(), err error
 	withdraw = func() { userdir.Remove(p.path) }
 	if err := userdir.SetTime(p.path, p.modified); err != nil {
 		withdraw()
-		return "", nil, fmt.Errorf("this user cannot set the time of a file: %w", err)
+		return "", nil, fmt.Errorf("this user cannot set the time of a file: %w; "+
+			"an SMB share needs the mount option uid= with the server's user", err)
 	}
 	return token, withdraw, nil
 }

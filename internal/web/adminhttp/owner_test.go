@@ -161,8 +161,11 @@ func TestTheOwnerNeedsNoAdminPort(t *testing.T) {
 			t.Errorf("%s is open to other users: %v", name, err)
 		}
 	}
-	usual := control.Admin{Servers: []string{host.Addr()}, Authorization: "ip", AsOwner: true} // no admin server answers there
-	if got := statusOfChange(t, usual.OrLocate(t.Context(), host.Addr())); got != 200 {
+	client := control.Admin{Authorization: "ip", AsOwner: true}
+	u, err := client.Locate(t.Context(), words.Client{Timeout: servertest.Patience}, host.Addr())
+	must(t, err)
+	client.Servers = []string{u.String()}
+	if got := statusOfChange(t, client); got != 200 {
 		t.Error(got)
 	}
 }

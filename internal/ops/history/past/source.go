@@ -15,6 +15,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/sys/vfs"
@@ -35,7 +36,9 @@ func Locate(name string) (*Files, error) {
 	case strings.HasPrefix(base, "snapshot.") || strings.HasPrefix(base, "log."):
 		return nil, fmt.Errorf("%s is a single file: name its directory", name)
 	}
-	if f.Config, err = shellenv.LoadConfig(config.Source{File: name, Env: os.Getenv}); err != nil {
+	src := config.Source{File: name, Env: os.Getenv, Base: image.DefaultsFor(os.Environ(), name), BaseName: "environment"}
+	f.Config, err = shellenv.LoadConfig(src)
+	if err != nil {
 		return nil, configError(name, err)
 	}
 	f.DataDir, f.LogDir = f.Config.DataDir, f.Config.DataLogDir

@@ -27,6 +27,8 @@ func (f *Failures) Add(u *url.URL, err error) {
 	if errors.Is(err, syscall.ECONNREFUSED) && !local {
 		f.loopback = "an admin server listens only on loopback, unless admin.serverAddress says otherwise: " +
 			"run the command on the server's own host, with --admin localhost:" + u.Port()
+	} else if errors.Is(err, syscall.ECONNREFUSED) && f.loopback == "" {
+		f.loopback = "if the server is running, it has admin.enableServer=false, or another admin.serverPort or admin.serverAddress"
 	}
 }
 

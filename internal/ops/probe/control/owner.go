@@ -134,22 +134,14 @@ func isOwnAddress(host string) bool {
 	})
 }
 
-// OrLocate returns a, unless its first server is no admin server of paddock and the server with that client
-// address has one. So the owner needs no flag if the admin server is not at its usual address.
-func (a Admin) OrLocate(ctx context.Context, addr string) Admin {
-	c := words.Client{TLS: a.TLS, Timeout: askTime, Dial: a.Dial}
+// DataDir returns the data directory of the first admin server, or "" if that is on another host.
+func (a Admin) DataDir(ctx context.Context) (string, error) {
 	urls, err := a.URLs()
 	if err != nil {
-		return a
+		return "", err
 	}
-	_, err = a.proofPlace(ctx, urls[0])
-	if err == nil || errors.Is(err, ErrNotPaddock) {
-		return a
-	}
-	if u, err := a.Locate(ctx, c, addr); err == nil {
-		a.Servers = []string{u.String()}
-	}
-	return a
+	place, err := a.proofPlace(ctx, urls[0])
+	return place.DataDir, err
 }
 
 // Usage returns the report for paddock top of the server with that client address. It needs AsOwner.

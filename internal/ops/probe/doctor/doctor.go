@@ -36,6 +36,7 @@ type Options struct {
 	Skip  []string // of Checks
 	words.Client
 	Env      func(string) string // the servers' environment; may be nil
+	Environ  []string            // the same in the form of os.Environ, for the passwords of a container
 	Progress progress.Reporter   // may be nil
 }
 

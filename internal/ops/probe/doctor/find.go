@@ -53,7 +53,8 @@ var quietWarnings = []string{"accepted without effect", "no effect on a standalo
 func (e *exam) addFile(file string) {
 	s := &server{name: file, container: image.Existing(e.Env, file)}
 	bootstrapped := s.container != nil && s.container.Bootstrapped()
-	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env, Bootstrapped: bootstrapped})
+	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env, Bootstrapped: bootstrapped,
+		Base: image.DefaultsFor(e.Environ, file), BaseName: "environment"})
 	for _, w := range cfg.Warnings {
 		if !slices.ContainsFunc(quietWarnings, func(part string) bool { return strings.Contains(w, part) }) {
 			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct the setting. It takes effect at the next start.")

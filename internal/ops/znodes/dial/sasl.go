@@ -63,6 +63,17 @@ func (l *Login) chooseMechanism() (err error) {
 	return err
 }
 
+// FallBackToJAAS logs in by a JAAS file, unless path is "" or the flags or properties have decided on SASL. Call it after Load.
+func (l *Login) FallBackToJAAS(path string) error {
+	if path == "" || l.mechanism != nil {
+		return nil
+	}
+	if on, err := l.boolean("zookeeper.sasl.client", true); !on || err != nil {
+		return err
+	}
+	return l.useJAAS(path)
+}
+
 func (l *Login) usePassword() error {
 	if l.user == "" || l.passwordFile == "" {
 		return errors.New("-sasl-user and -sasl-password-file need each other")

@@ -96,6 +96,9 @@ func (o *Operator) doctor(c *api.Call) error {
 	if err != nil {
 		return err
 	}
+	if !c.HasFiles {
+		v.Config = ""
+	}
 	return c.JSON(v)
 }
 

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"paddock/internal/config"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/local"
+	"paddock/internal/ops/znodes/dial"
+)
+
+// Commands without a target try their defaults first, so that a command that works with them keeps its target.
+// Only then do they use the server that package local finds.
+
+const localHelp = `Without a target, the command uses a plain "paddock server", or else the running server
+of the package, the archive or the container.`
+
+// etcDir is where the package keeps its configuration. Only tests change it.
+var etcDir = "/etc"
+
+const needsTLS = "the server has only a TLS port: give --tls-truststore and --tls-keystore"
+
+func findLocalServer() (*local.Server, error) {
+	program, _ := os.Executable() // without it, only the archive is not found
+	program, _ = filepath.EvalSymlinks(program)
+	return local.Find(etcDir, program)
+}
+
+// useLocalServer finds the local server and announces it. Its error asks for the given flags.
+func useLocalServer(flags string) (*local.Server, error) {
+	s, err := findLocalServer()
+	if err != nil {
+		return nil, fmt.Errorf("name the server with %s: %w", flags, err)
+	}
+	announceLocalServer(s)
+	return s, nil
+}
+
+func announceLocalServer(s *local.Server) {
+	fmt.Fprintln(os.Stderr, "paddock: using the local server:", s)
+}
+
+// openDefaultFiles opens the default of --from, unless a server with other files runs at addr.
+func openDefaultFiles(ctx context.Context, addr string, settings *dial.Settings) (*past.Files, error) {
+	files, err := openFiles(config.DefaultDataDir(os.Getenv))
+	if err != nil {
+		return nil, err
+	}
+	return files, checkDefaultSource(ctx, files, addr, settings)
+}
+
+// openLocalFiles opens the files for a command without --from and --server. The server is nil if they are the default.
+func openLocalFiles(ctx context.Context, settings *dial.Settings) (*past.Files, *local.Server, error) {
+	files, defaultErr := openDefaultFiles(ctx, dial.DefaultServer, settings)
+	if defaultErr == nil {
+		if s, err := findLocalServer(); err == nil && !config.SameFile(s.DataDir, files.DataDir) {
+			printWarning(fmt.Sprintf("reading %s, the default of --from; for the running server, give --from %s", files, s.Source))
+		}
+		return files, nil, nil
+	}
+	s, err := useLocalServer("--from")
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
+	}
+	files, err = openFiles(s.Source)
+	return files, s, err
+}
+
+// logInToLocalServer points a loaded login at s. Its error names everything that the login lacks.
+func logInToLocalServer(login *dial.Login, s *local.Server) error {
+	missing := []error{login.FallBackToJAAS(s.JAASFile)}
+	login.Servers = s.ClientAddr(login.TLS() != nil)
+	if login.Servers == "" {
+		missing = append(missing, errors.New(needsTLS))
+	}
+	switch cfg := s.Config; {
+	case cfg == nil || login.Privileged():
+	case cfg.SessionRequireClientSASLAuth:
+		missing = append(missing, errors.New("the server has sessionRequireClientSASLAuth=true: log in with --sasl-user, --jaas or --kerberos"))
+	case cfg.EnforceAuth.Enabled && !slices.Contains(cfg.EnforceAuth.Schemes, "ip"):
+		missing = append(missing, errors.New("the server has enforce.auth.enabled=true: log in with --auth, --sasl-user, --jaas or --kerberos"))
+	}
+	return errors.Join(missing...)
+}
+
+// isClosed reports whether nothing listens at addr. A server that hangs is still the default target.
+func isClosed(ctx context.Context, addr string) bool {
+	c, err := (&net.Dialer{Timeout: provenanceTime}).DialContext(ctx, "tcp", addr)
+	if err == nil {
+		c.Close()
+	}
+	return err != nil && !os.IsTimeout(err)
+}
