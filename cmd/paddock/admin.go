@@ -25,7 +25,8 @@ import (
 
 const rightsHelp = `
 Run it as root or as the server's user, on the server's host or in its container. Others
-need --auth, with an identity of admin.operators or one that may change every znode.`
+need --auth, with an identity of admin.operators. Without admin.operatorsOnly, one that
+may change every znode is enough.`
 
 func adminCommand() *cobra.Command {
 	return commandGroup("admin", "end sessions, list followers, show and change settings",

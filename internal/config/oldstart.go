@@ -56,7 +56,7 @@ func (f *jvmFlags) oldStart(now *shellVars, dir string) {
 // closingKeys keep somebody out. A server that went without one would be more open than its operator thinks.
 var closingKeys = []string{"sessionRequireClientSASLAuth", "enforce.auth.enabled", "enforce.auth.schemes",
 	"allowSaslFailedClients", "ssl.clientAuth", "ssl.quorum.clientAuth", "admin.enableServer", "admin.serverAddress",
-	"admin.forceHttps", "admin.needClientAuth"}
+	"admin.forceHttps", "admin.needClientAuth", "admin.operatorsOnly"}
 
 // refuseUnread refuses the closing keys that a script may set, unless their value is known from another place.
 func (l *loader) refuseUnread(unread []jvmProperty) {

@@ -30,8 +30,9 @@ type AdminServer struct {
 
 	OwnerRestore, OwnerControl bool // like Restore and Control, for the owner of the server's files
 
-	Operators    []acl.ID // nil if the key is not set
-	AllowedHosts []string // also for the exporter
+	Operators     []acl.ID // nil if the key is not set
+	OperatorsOnly bool
+	AllowedHosts  []string // also for the exporter
 }
 
 // uses reports whether the admin server needs a key that is otherwise for ensembles.
@@ -138,6 +139,9 @@ func adminTable() []section {
 		{key: operatorsKey, secret: true,
 			doc: "Who may [do everything](admin-server.md#operators) besides the super user and the owner of the files, such as `digest:backup:HASH,x509:CN=backup,ip:10.0.0.5`. " +
 				"Empty is nobody. If it is not set, the root's ACL names them. Only paddock has this key."},
+		{key: "admin.operatorsOnly", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.OperatorsOnly },
+			doc: "Every request that changes something or returns a snapshot needs an [operator](admin-server.md#operators), " +
+				"and the root's ACL makes nobody one. Only paddock has this key."},
 		{key: "admin.allowedHosts", kind: list, check: checkHosts, bind: func(c *Config) any { return &c.Admin.AllowedHosts },
 			doc: "Further names that [`Host` and `Origin`](admin-server.md#browsers) may have, also at the exporter. Only paddock has this key."},
 		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",

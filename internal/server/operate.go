@@ -29,7 +29,8 @@ func (s *Server) Authority() *acl.Authority { return s.credentials.Authority }
 
 // Access returns the rule for requests that do not come through a client port.
 func (s *Server) Access() access.Rule {
-	return access.Rule{Authority: s.credentials.Authority, Tree: s.tree, Operators: s.cfg.Admin.Operators}
+	return access.Rule{Authority: s.credentials.Authority, Tree: s.tree, Operators: s.cfg.Admin.Operators,
+		OperatorsOnly: s.cfg.Admin.OperatorsOnly}
 }
 
 // AsClient reports whether a client port would accept a connection from peer, and returns the

@@ -62,6 +62,8 @@ extraEnvVarsSecret: ""
 admin:
   # Identities that may do everything on the admin server, besides digest:operator.
   operators: []
+  # true lets only operators change anything there. Otherwise the ACLs decide, and a tree without ACLs admits everyone.
+  operatorsOnly: null
   # A Secret with that user's password under the key operator-password. By default the chart makes NAME-admin.
   existingSecret: ""
 

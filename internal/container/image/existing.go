@@ -20,7 +20,7 @@ const operatorsKey = "admin.operators"
 
 var (
 	// closing matches the lines of security whose keys do not sound like it.
-	closing = regexp.MustCompile(`^(admin\.(operators|forceHttps|allowedHosts|serverAddress)|members\.found)=|` +
+	closing = regexp.MustCompile(`^(admin\.(operators|operatorsOnly|forceHttps|allowedHosts|serverAddress)|members\.found)=|` +
 		`^(admin\.(enableServer|\w+\.enabled)|(\w+\.)?portUnification)=(?i:false)$`)
 	// harmless matches lines without which the server is no more open.
 	harmless = regexp.MustCompile(`^digest\.|^(skipACL=yes|admin\.serverAddress=(0\.0\.0\.0|::)?)$`)

@@ -36,6 +36,8 @@ func TestNearMissesOfSecurity(t *testing.T) {
 		extra + "admin.enableServr=false":               "the key admin.enableServer,",
 		extra + "metricsProvider.ssl.need.client.aut":   "the key metricsProvider.ssl.need.client.auth,",
 		"ZOO_CFG_admin_enableServr=false":               "the key admin.enableServer,",
+		extra + "admin.operatorOnly=true":               "the key admin.operatorsOnly,",
+		"ZOO_ADMIN_OPERATORS_ONLY=yes":                  "the key admin.operatorsOnly,",
 		"ZOO_ADMIN_OPERATORS=ip:192.0.2.1":              "the key admin.operators,",
 		"ZOO_ENABLE_ADMINSERVER=no":                     "did you mean ZOO_ENABLE_ADMIN_SERVER?",
 		"ZOOKEEPER_REQUIRE_CLIENT_AUTH_SHEME=sasl":      "set " + right,

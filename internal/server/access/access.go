@@ -20,14 +20,15 @@ import (
 type Need int
 
 const (
-	Operator  Need = iota // nothing else will do; so it is safe to forget a Need
-	Nothing               // no znode changes, and the answer shows none, except that metrics name the top znodes
-	Names                 // nothing, but Rule.Shows must choose the paths in the answer
-	Admission             // the client port would serve the caller
-	Root                  // all five permissions on the root
-	ReadAll               // Admission, Root, and to read every znode and every hash in an ACL
-	ChangeAll             // Admission, and all five permissions on every znode but /zookeeper/config; see CheckRestore
-	Owner                 // to own the server's files; no other operator will do
+	Operator    Need = iota // nothing else will do; so it is safe to forget a Need
+	Nothing                 // no znode changes, and the answer shows none, except that metrics name the top znodes
+	Names                   // nothing, but Rule.Shows must choose the paths in the answer
+	Diagnostics             // nothing, unless Rule.OperatorsOnly is set: statistics or the trace mask change
+	Admission               // the client port would serve the caller
+	Root                    // all five permissions on the root
+	ReadAll                 // Admission, Root, and to read every znode and every hash in an ACL
+	ChangeAll               // Admission, and all five permissions on every znode but /zookeeper/config; see CheckRestore
+	Owner                   // to own the server's files; no other operator will do
 )
 
 // A Caller is the sender of a request.
@@ -47,6 +48,9 @@ type Rule struct {
 	Authority *acl.Authority
 	Tree      *tree.Tree
 	Operators []acl.ID // admin.operators; nil if the key is not set
+
+	// OperatorsOnly reserves changes and snapshots for operators, and keeps the root's ACL from naming any.
+	OperatorsOnly bool
 }
 
 // The reasons for a refusal. The first has the text of Apache's server.
@@ -57,6 +61,15 @@ var (
 	errNotOwner    = fmt.Errorf("%w: only root and the server's user may do this, on the server's host", ErrRefused)
 	errConfig      = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators", ErrRefused, proto.ConfigPath)
 )
+
+// ErrOperatorsOnly is the refusal of Rule.OperatorsOnly.
+var ErrOperatorsOnly = fmt.Errorf("%w: admin.operatorsOnly is set, so this needs an operator's login: "+
+	"add digest:USER:HASH to admin.operators, and log in with digest USER:PASSWORD", ErrRefused)
+
+// IsPublic reports whether a request with that need is the same for every caller.
+func (r Rule) IsPublic(need Need) bool {
+	return need == Nothing || need == Diagnostics && !r.OperatorsOnly
+}
 
 // Check returns an error that wraps ErrRefused unless c may make a request with that need.
 // byRoot reports that c may only because the root's ACL makes it an operator.
@@ -95,12 +108,14 @@ func (r Rule) CheckRestore(c Caller, next []proto.ACL) (byRoot bool, err error) 
 
 func (r Rule) check(c Caller, need Need, inUse func() [][]proto.ACL) (byRoot bool, err error) {
 	switch {
-	case c.Owner, need == Nothing, need == Names:
+	case c.Owner, r.IsPublic(need), need == Names:
 		return false, nil
 	case need == Owner:
 		return false, errNotOwner
 	case r.Authority.Among(r.Operators, c.Claimed):
 		return false, nil
+	case r.OperatorsOnly && need != Admission:
+		return false, ErrOperatorsOnly
 	}
 	root, ok := aclOf(r.Tree, "/")
 	if !ok {
@@ -119,7 +134,7 @@ func (r Rule) check(c Caller, need Need, inUse func() [][]proto.ACL) (byRoot boo
 	case slices.ContainsFunc(inUse(), func(list []proto.ACL) bool { return !r.suffices(list, need, c.Client) }):
 		err = errClosed
 	}
-	if err != nil && named && r.Operators == nil {
+	if err != nil && named && r.Operators == nil && !r.OperatorsOnly {
 		return true, nil
 	}
 	return false, err

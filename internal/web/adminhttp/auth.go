@@ -19,7 +19,7 @@ import (
 
 // authorize returns the caller of r, or a refusal if it lacks what the route needs.
 func (s *Server) authorize(r *http.Request, need access.Need) (access.Caller, error) {
-	if need == access.Nothing {
+	if s.zk.Access().IsPublic(need) {
 		return access.Caller{}, nil
 	}
 	// The owner does not wait, or any user of the host could slow it down with wrong passwords.
@@ -36,6 +36,8 @@ func (s *Server) authorize(r *http.Request, need access.Need) (access.Caller, er
 	switch {
 	case err == nil && (c.Claimed != nil || need == access.Names || need == access.Admission):
 		return c, nil
+	case r.Header.Get("Authorization") == "" && err == access.ErrOperatorsOnly:
+		return c, refusal{http.StatusUnauthorized, err.Error()}
 	case r.Header.Get("Authorization") == "":
 		return c, refusal{http.StatusUnauthorized, "Auth info is missing for the command"}
 	case c.Claimed == nil:

@@ -76,6 +76,9 @@ var public = route{access.Nothing, func(s *Server, x exchange) error {
 	return nil
 }}
 
+// diagnostic is the route of a command of package admin that resets statistics or sets the trace mask.
+var diagnostic = route{access.Diagnostics, public.serve}
+
 // pathsAsIn returns the route of a command that lists the same paths as a four-letter word.
 func pathsAsIn(word string) route {
 	return route{access.Names, func(s *Server, x exchange) error {

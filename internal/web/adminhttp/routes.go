@@ -73,11 +73,10 @@ var routes = map[string]route{
 	"zabstate":              public,
 	unknownCommand:          public,
 
-	// These change no znode.
-	"connection_stat_reset":          public,
-	"observer_connection_stat_reset": public,
-	"set_trace_mask":                 public,
-	"stat_reset":                     public,
+	"connection_stat_reset":          diagnostic,
+	"observer_connection_stat_reset": diagnostic,
+	"set_trace_mask":                 diagnostic,
+	"stat_reset":                     diagnostic,
 }
 
 // serveHTTP serves every request. http.ServeMux would redirect paths that Apache's server answers.

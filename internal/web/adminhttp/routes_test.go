@@ -34,6 +34,9 @@ var guarded = map[string]struct {
 	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, "billing"}, // 409
 }
 
+// statusIfAllowed has the requests of guarded that fail after they are authorized.
+var statusIfAllowed = map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}
+
 // forAnyone lists the other routes. A new one belongs here only if it shows and changes no znode.
 var forAnyone = strings.Fields(`/livez /readyz /loglevel /commands ruok monitor server_stats stats connections watch_summary
 	configuration initial_configuration environment dirs hash is_read_only last_snapshot leader observers voting_view zabstate
@@ -87,7 +90,7 @@ func TestEveryRoute(t *testing.T) {
 					want := 200
 					switch g, ok := guarded[name]; {
 					case !ok || isOperator && name != "usage" || admitted && strings.Contains(g.may, caller):
-						want = cmp.Or(map[string]int{"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409}[name], 200)
+						want = cmp.Or(statusIfAllowed[name], 200)
 					case header == "":
 						want = 401
 					default:
@@ -101,6 +104,46 @@ func TestEveryRoute(t *testing.T) {
 					}
 				}
 			}
+		}
+	})
+}
+
+func TestOperatorsOnly(t *testing.T) {
+	changesToo := strings.Fields("stat_reset connection_stat_reset observer_connection_stat_reset set_trace_mask")
+	for _, skipACL := range []string{"no", "yes"} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := startSecured(t, keys{"admin.operatorsOnly": "true", "admin.operators": digestOf(operator).String(),
+				"admin.pprof.enabled": "true", "skipACL": skipACL})
+			for name := range routes {
+				if name == "usage" { // only for the owner
+					continue
+				}
+				_, closed := guarded[name]
+				closed = closed && name != pprofPath || slices.Contains(changesToo, name)
+				for header, refusal := range map[string]int{"": 401, "ip": 403, stranger: 403, operator + "x": 403, operator: 0, super: 0} {
+					q := requestFor(t, name)
+					q.auth = header
+					if closed && refusal != 0 {
+						s.want(q, refusal, "add digest:USER:HASH to admin.operators")
+					} else {
+						s.want(q, cmp.Or(statusIfAllowed[name], 200), "")
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestOperatorsOnlyIgnoresTheRootsACL(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, keys{"admin.pprof.enabled": "true"})
+		s.protect(proto.PermAll, "digest", string(digestOf(stranger)))
+		s = s.restartWith(requiredSASL)
+		s.want(request{path: snapshot.path, auth: stranger}, 200, "ZKSN")
+		s = s.restartWith(keys{"admin.operatorsOnly": "true"})
+		for _, g := range guarded {
+			g.auth = stranger
+			s.want(g.request, 403, "Not authorized")
 		}
 	})
 }

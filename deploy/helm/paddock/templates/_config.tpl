@@ -44,6 +44,7 @@ trustStore.location: {{ $dir }}ca.crt
     "admin.serverPort" (int $v.containerPorts.adminServer) "admin.operators" (join "," $v.admin.operators)
     "admin.control.enabled" true "admin.snapshot.enabled" false -}}
 {{- range $key, $value := pick $v "snapCount" "preAllocSize" }}{{ if $value }}{{ $_ := set $keys $key (int $value) }}{{ end }}{{ end -}}
+{{- if $v.admin.operatorsOnly }}{{ $_ := set $keys "admin.operatorsOnly" true }}{{ end -}}
 {{- if $v.metrics.enabled -}}
   {{- $_ := set $keys "metricsProvider.className" "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider" -}}
   {{- $_ := set $keys "metricsProvider.httpPort" (int $v.containerPorts.metrics) -}}

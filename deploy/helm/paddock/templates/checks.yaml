@@ -104,6 +104,7 @@
 {{- $demands := include "paddock.variables" (list . $plan 1) | include "paddock.demands" | fromYaml -}}
 {{- $loginGiven := or (kindIs "bool" $v.auth.client.required) (and (eq (get $plan.present "clientAuth") "true") (not $v.auth.client.enabled)) -}}
 {{- $kept := dict
+    "admin.operatorsOnly" (or (kindIs "bool" $v.admin.operatorsOnly) (hasKey $keys "admin.operatorsOnly") (not $plan.present.operatorsOnly))
     "auth.client.required" (or $loginGiven $demands.login (not $plan.present.login))
     "auth.client.enabled" (or (kindIs "bool" $v.auth.client.enabled) (and (ne (get $plan.old "ZOO_ENABLE_AUTH") "yes") (ne (get $plan.present "clientAuth") "true")))
     "auth.quorum.enabled" (or $v.auth.quorum.enabled (ne (get $plan.old "ZOO_ENABLE_QUORUM_AUTH") "yes"))

@@ -99,7 +99,8 @@ func Advice(err error) string {
 	return ""
 }
 
-const adviceOnAuth = "--auth must give an identity of admin.operators, or one that the client port allows everything"
+const adviceOnAuth = "--auth must give an identity of admin.operators, or one that the client port allows everything " +
+	"(unless admin.operatorsOnly is set)"
 
 // Locate returns the admin server of the server with that client address, which must be on this host.
 func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.URL, error) {

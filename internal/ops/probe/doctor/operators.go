@@ -13,7 +13,7 @@ import (
 // checkOperators reports the gap that stays until admin.operators is set: a client that may set the
 // root's ACL can make itself an operator (docs/reference/admin-server.md#operators).
 func (e *exam) checkOperators(s *server, v tree.View) {
-	if set := s.cfg.Admin; !set.Enabled || set.Operators != nil || s.cfg.SkipACL {
+	if set := s.cfg.Admin; !set.Enabled || set.Operators != nil || set.OperatorsOnly || s.cfg.SkipACL {
 		return
 	}
 	closed := func(list []proto.ACL) bool { return permsOfWorld(list) != proto.PermAll }

@@ -189,7 +189,8 @@ func adminError(err error) error {
 	switch {
 	case control.Unauthorized(err):
 		return api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
-			WithHint("Add the digest credentials of someone in admin.operators, or of someone who has all permissions on every znode.")
+			WithHint("Add the digest credentials of someone in admin.operators. " +
+				"Without admin.operatorsOnly, all permissions on every znode are enough.")
 	case errors.Is(err, control.ErrNotPaddock):
 		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint(hintApache)
 	case refused && refusal.Status == http.StatusNotFound:

@@ -93,6 +93,19 @@ func TestACallerGetsOnlyWhatItsCredentialsGive(t *testing.T) {
 	})
 }
 
+func TestEndSessionWithOperatorsOnly(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := options(keys{"admin.operatorsOnly": "true", "admin.operators": "digest:super:D/InIHSb7yEEbrWz8b9l71RjZJU=", "preAllocSize": "0"})
+		opt.OnDisk = true // the console's user owns the files
+		s := servertest.Start(t, opt)
+		holder := servertest.Connect(t, s.Addr())
+		c := withAdmin(t, s, console.Options{})
+		c.Do("DELETE", sessionURL(holder), nil).Want(http.StatusForbidden, "needs an operator's login", "admin.operators")
+		c.As("digest:super:wrong").Do("DELETE", sessionURL(holder), nil).Want(http.StatusForbidden)
+		c.As("digest:super:test").Do("DELETE", sessionURL(holder), nil).Want(http.StatusOK)
+	})
+}
+
 func TestLocksSayWhatToSwitchOn(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := servertest.Start(t, options(keys{"4lw.commands.whitelist": "srvr", "admin.control.enabled": "false"}))
