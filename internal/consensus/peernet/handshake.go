@@ -67,10 +67,14 @@ func (p *port) addLayers(o *opening, host string) (err error) {
 			return err
 		}
 	}
-	if host == accepted {
-		return asAuthError(p.shared.TLS.accept(o))
+	if host != accepted {
+		return p.shared.TLS.dial(o, host)
 	}
-	return p.shared.TLS.dial(o, host)
+	err = p.shared.TLS.accept(o)
+	if err == errOnlyAsked {
+		return err
+	}
+	return asAuthError(err)
 }
 
 // deadline returns the time d from now, or no deadline for 0.

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
@@ -39,6 +40,8 @@ func (t *TLS) dial(o *opening, host string) error {
 func (t *TLS) accept(o *opening) error {
 	first, err := o.peek(t.DetectWithin)
 	switch {
+	case err == io.EOF: // a port check, such as the doctor's
+		return errOnlyAsked
 	case first == handshakeRecord && t.Server == nil:
 		return errors.New("the peer speaks TLS, which needs sslQuorum=true or portUnification=true here")
 	case first == handshakeRecord:

@@ -9,14 +9,12 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	"paddock/internal/test/netns"
 )
 
 const (
@@ -25,8 +23,6 @@ const (
 
 	// installedVariable names a directory with paddock. A caller that sets it provides the network too.
 	installedVariable = "PADDOCK_INSTALLED"
-	// ownNetworkVariable is set for a test that runs in a new network namespace.
-	ownNetworkVariable = "PADDOCK_OWN_NETWORK"
 )
 
 // defaultPages rely on the default ports and the default data directory, so no port can be replaced.
@@ -76,12 +72,13 @@ func checkAuthor(t *testing.T, link string) {
 func withDefaultPorts(t *testing.T, play func(s *shell)) {
 	bin := os.Getenv(installedVariable)
 	if bin == "" {
-		runInOwnNetwork(t, buildProgram(t))
+		for _, page := range defaultPages {
+			read(t, page) // go test caches a result until a file changes that the test itself has read
+		}
+		netns.Rerun(t, installedVariable+"="+buildProgram(t))
 		return
 	}
-	if os.Getenv(ownNetworkVariable) != "" {
-		must(t, raiseLoopback())
-	}
+	netns.Inside(t)
 	for _, address := range []string{"127.0.0.1:2181", "127.0.0.1:8080", "127.0.0.1:9998"} {
 		listener, err := net.Listen("tcp", address)
 		must(t, err) // the commands would reach another program
@@ -91,48 +88,4 @@ func withDefaultPorts(t *testing.T, play func(s *shell)) {
 	s.printedPorts, s.printedCommands = true, true
 	s.run("unset JVMFLAGS")
 	play(s)
-}
-
-func runInOwnNetwork(t *testing.T, bin string) {
-	program, err := os.Executable()
-	must(t, err)
-	var output strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, "-test.run=^"+t.Name()+"$")
-	cmd.Env = append(cmd.Environ(), installedVariable+"="+bin, ownNetworkVariable+"=1")
-	cmd.Stdout, cmd.Stderr = &output, &output
-	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
-		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
-	}
-	if err := cmd.Start(); err != nil {
-		t.Skipf("needs network namespaces: %v", err)
-	}
-	for _, page := range defaultPages {
-		read(t, page) // go test caches a result until a file changes that the test itself has read
-	}
-	err = cmd.Wait()
-	// A system may grant the namespaces, and refuse every right in them.
-	if strings.Contains(output.String(), noLoopback) {
-		t.Skipf("needs network namespaces: %s", &output)
-	}
-	if err != nil {
-		t.Fatalf("%v\n%s", err, &output)
-	}
-}
-
-const noLoopback = "cannot raise the loopback interface"
-
-func raiseLoopback() error {
-	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
-	if err != nil {
-		return err
-	}
-	defer unix.Close(socket)
-	request, err := unix.NewIfreq("lo")
-	if err != nil {
-		return err
-	}
-	request.SetUint16(unix.IFF_UP)
-	return os.NewSyscallError(noLoopback, unix.IoctlIfreq(socket, unix.SIOCSIFFLAGS, request))
 }

@@ -118,6 +118,7 @@ func (e *exam) checkServer(s *server) {
 	e.checkAddresses(s)
 	if s.cfg != nil {
 		e.checkStart(s)
+		e.noteSettings(s)
 		e.checkPorts(s)
 		e.checkPeers(s)
 		e.checkFlush(s)

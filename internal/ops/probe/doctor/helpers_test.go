@@ -185,6 +185,6 @@ func read(t testing.TB, name string) string {
 // It sets admin.operators, because the recorded trees have closed znodes below an open root.
 func writeConfig(t *testing.T, dir, lines string) string {
 	file := filepath.Join(dir, "zoo.cfg")
-	write(t, file, "dataDir="+filepath.ToSlash(dir)+strings.ReplaceAll(" clientPort=2181 initLimit=5 syncLimit=2 "+lines+" admin.operators=", " ", "\n"))
+	write(t, file, "dataDir="+filepath.ToSlash(dir)+strings.ReplaceAll(" clientPort=2181 initLimit=5 syncLimit=2 "+lines+" admin.operatorsOnly=true", " ", "\n"))
 	return file
 }

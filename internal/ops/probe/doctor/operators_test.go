@@ -19,19 +19,22 @@ func TestOpenRootWithoutOperators(t *testing.T) {
 		finds := func(lines string, want ...string) {
 			t.Helper()
 			file := writeConfig(t, s.DataDir, "")
-			write(t, file, strings.Replace(read(t, file), "admin.operators=", lines, 1))
+			write(t, file, strings.Replace(read(t, file), "admin.operatorsOnly=true", lines, 1))
 			c.finds(file, want...)
 		}
-		finds("")
+		const unset = "note config .*admin.operatorsOnly is not set"
+		finds("", unset)
+		finds("admin.operatorsOnly=false")
 		closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "192.0.2.1"}}
 		_, err := client.Create(t.Context(), "/closed", nil, closed, 0)
 		must(t, err)
-		finds("", "warning config .*the root is open, other znodes are closed, and admin.operators is not set")
-		finds("admin.operators=")
-		finds("admin.operators=ip:192.0.2.1")
+		finds("", "warning config .*the root is open, other znodes are closed, and admin.operators is not set", unset)
+		finds("admin.operatorsOnly=true")
+		finds("admin.operators=", unset)
+		finds("admin.operators=ip:192.0.2.1", unset)
 		finds("admin.enableServer=false")
 		_, err = client.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}, -1)
 		must(t, err)
-		finds("")
+		finds("", unset)
 	})
 }

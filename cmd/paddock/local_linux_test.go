@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"paddock/internal/test/netns"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/servertest/process"
+)
+
+// A testHost has its own network, /etc, home and container volumes, so commands can use their defaults.
+// In its files, variables and command lines, @ stands for its root directory.
+type testHost struct {
+	t       *testing.T
+	root    string
+	program string
+	env     []string
+}
+
+func onTestHost(t *testing.T, test func(*testHost)) {
+	if !netns.Inside(t) {
+		netns.Rerun(t)
+		return
+	}
+	h := &testHost{t: t, root: t.TempDir(), program: paddock().Path}
+	h.setenv(mainVariable+"=1", etcVariable+"=@/etc", "HOME=@/home", "ZOO_CONF_DIR=@/conf", "GORACE=atexit_sleep_ms=0",
+		"JAVA_TOOL_OPTIONS=-Dzookeeper.preAllocSize=64 -Dzookeeper.fsync.warningthresholdms=600000")
+	test(h)
+}
+
+func (h *testHost) expand(text string) string { return strings.ReplaceAll(text, "@", h.root) }
+
+func (h *testHost) setenv(pairs ...string) {
+	for _, pair := range pairs {
+		h.env = append(h.env, h.expand(pair))
+	}
+}
+
+func (h *testHost) write(name, text string) {
+	must(h.t, os.MkdirAll(filepath.Dir(h.expand(name)), 0o755))
+	must(h.t, os.WriteFile(h.expand(name), []byte(h.expand(text)), 0o600))
+}
+
+func (h *testHost) command(line string) *exec.Cmd {
+	cmd := exec.Command(h.program, strings.Fields(h.expand(line))...)
+	cmd.Env, cmd.Dir = h.env, h.root
+	return cmd
+}
+
+func (h *testHost) start(line string) (*process.Process, *servertest.Log) {
+	return startLogged(h.t, h.command(line), "ready_in=")
+}
+
+// serve starts a server from a new file with the space-separated keys.
+func (h *testHost) serve(file, keys string) (*process.Process, *servertest.Log) {
+	h.write(file, strings.Join(strings.Fields(keys), "\n"))
+	return h.start("server " + file)
+}
+
+// want runs a command, and returns its output, which must contain the texts.
+func (h *testHost) want(line string, status int, texts ...string) string {
+	h.t.Helper()
+	cmd := h.command(line)
+	out, _ := cmd.CombinedOutput()
+	ok := cmd.ProcessState.ExitCode() == status
+	for _, text := range texts {
+		ok = ok && strings.Contains(string(out), h.expand(text))
+	}
+	if !ok {
+		h.t.Errorf("%s: %v, want %d and %q:\n%s", line, cmd.ProcessState, status, texts, out)
+	}
+	return string(out)
+}
+
+func (h *testHost) createAndDelete(flags, value string) {
+	h.t.Helper()
+	h.want("cli "+flags+" create /config "+value, 0)
+	h.want("cli "+flags+" delete /config", 0)
+}
+
+const (
+	packageConfig = "@/etc/zookeeper/zoo.cfg"
+	undoConfig    = "undo /config --since 10m"
+	foundLocal    = "using the local server: "
+)
+
+func TestLookupAmongSeveralServers(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.want(undoConfig, 1, "found no running local server", "--from (its zoo.cfg) and --server")
+		h.setenv("ZOOCFGDIR=@/other")
+		first, _ := h.serve(packageConfig, "dataDir=@/a clientPort=2182 admin.serverPort=8082")
+		second, _ := h.serve("@/other/zoo.cfg", "dataDir=@/b clientPort=2183 admin.serverPort=8083")
+		h.createAndDelete("-server localhost:2182", "a")
+		h.createAndDelete("-server localhost:2183", "b")
+		for line, status := range map[string]int{undoConfig: 1, "history /": 2, "backup @/copy": 1, "doctor": 1, "admin set maxClientCnxns=7": 1, "console": 2} {
+			h.want(line, status, "several local servers", packageConfig+" at localhost:2182", "@/other/zoo.cfg at localhost:2183")
+		}
+		h.want("cli -server localhost:2182 get /config", 1)
+		h.want("admin settings maxClientCnxns --admin localhost:8082", 0, "maxClientCnxns=60")
+		h.want(undoConfig+" --from @/other/zoo.cfg --server localhost:2183", 0, "1 created")
+
+		second.Kill()
+		h.want(undoConfig+" --server localhost:2182", 2, "give both")
+		h.want("backup @/copy --server localhost:2182", 1, "--from")
+		h.want(undoConfig, 0, foundLocal+packageConfig, "1 created")
+		first.Kill()
+		h.want("backup @/copy", 1, packageConfig+": no paddock server is running in @/a")
+	})
+}
+
+func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		plain, _ := h.start("server")
+		packaged, _ := h.serve(packageConfig, "dataDir=@/a clientPort=2182 admin.serverPort=8082")
+		h.createAndDelete("", "plain-value")
+		h.createAndDelete("-server localhost:2182", "package-value")
+		h.want(undoConfig, 0, "1 created")
+		h.want("cli get /config", 0, "plain-value")
+		h.want("admin settings clientPort", 0, "clientPort=2181")
+		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181")
+		plain.Stop(t, syscall.SIGTERM)
+		h.want("history /config --data", 0, "plain-value", "for the running server, give --from "+packageConfig)
+
+		// The package takes over the port, and the files of the plain server stay behind.
+		packaged.Stop(t, syscall.SIGTERM)
+		h.serve(packageConfig, "dataDir=@/a clientPort=2181")
+		h.want("history /config --data", 0, "package-value")
+		h.want(undoConfig, 0, foundLocal+packageConfig)
+		h.want("cli get /config", 0, "package-value")
+		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181", "run: paddock doctor "+packageConfig)
+	})
+}
+
+func TestScheduledBackupKeepsTheServerThatItFound(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		first, _ := h.serve(packageConfig, "dataDir=@/a clientPort=2181")
+		h.createAndDelete("", "a")
+		_, log := startLogged(t, h.command("backup @/copy --every 1s"), "backup=full")
+		first.Kill()
+		h.serve("@/etc/zookeeper/conf/zoo.cfg", "dataDir=@/b clientPort=2182")
+		runs := len(log.Lines("backup="))
+		servertest.Await(t, "two more runs", func() bool { return len(log.Lines("backup=")) >= runs+2 })
+		if len(log.Lines(foundLocal)) != 1 {
+			t.Error(log)
+		}
+	})
+}
+
+func TestConsoleGetsOnlyTheLocalServersFiles(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.setenv("ZOO_DATA_DIR=@/data", "ZOO_DATA_LOG_DIR=@/data", "ZOO_LOG_DIR=@/logs", "ZOO_OPERATOR_PASSWORD=secret", "ZOO_CFG_EXTRA=admin.operatorsOnly=true",
+			"ZOO_SERVER_USERS=app", "ZOO_SERVER_PASSWORDS=secret", "ZOO_CLIENT_USER=app", "ZOO_CLIENT_PASSWORD=secret")
+		h.start("container")
+		h.createAndDelete("", "a")
+		h.want("cli -jaas @/conf/.paddock.jaas create /closed x sasl:app:cdrwa", 0)
+		want := func(method, route, token string, status int) string {
+			t.Helper()
+			req, err := http.NewRequest(method, "http://127.0.0.1:9998/api/v1/"+route, nil)
+			must(t, err)
+			if token != "" {
+				req.Header.Set("Authorization", "Bearer "+token)
+			}
+			req.Close = true
+			res, err := http.DefaultClient.Do(req)
+			must(t, err)
+			defer res.Body.Close()
+			body, _ := io.ReadAll(res.Body)
+			if res.StatusCode != status {
+				t.Errorf("%s: %s, want %d: %s", route, res.Status, status, body)
+			}
+			return string(body)
+		}
+		const history = "history?path=/config"
+		console, log := startLogged(t, h.command("console --admin localhost:8080"), "token=")
+		token := regexp.MustCompile(`token=(\w+)`).FindStringSubmatch(log.String())[1]
+		want("GET", history, token, http.StatusOK)
+		want("GET", history, "", http.StatusNotImplemented)
+		want("GET", "znode?path=/closed", token, http.StatusForbidden)
+		want("DELETE", "sessions/0x1", token, http.StatusForbidden)
+		if report := want("GET", "doctor", "", http.StatusOK); strings.Contains(report, h.expand("@/conf")) {
+			t.Errorf("the report names the file without the token: %s", report)
+		}
+		for _, flag := range []string{"--no-login", "--server localhost:2181"} {
+			console.Kill()
+			console, _ = startLogged(t, h.command("console "+flag), "http://127.0.0.1:9998")
+			if body := want("GET", history, "", http.StatusNotImplemented); !strings.Contains(body, "has no files") {
+				t.Errorf("%s: %s", flag, body)
+			}
+		}
+	})
+}
