@@ -55,6 +55,7 @@ type chain struct {
 	*manifest.Manifest
 	lastManifest string // the name of the one that was added last
 	tag          string // of that object
+	archived     bool   // the manifest is, so the content and the age of the chain are unknown
 }
 
 // list returns the chains in s, oldest first, and the top of s as if it were one.
@@ -154,9 +155,15 @@ type damage struct{ error }
 
 func isDamage(err error) bool { return errors.As(err, new(damage)) }
 
-// readable loads the manifest, and reports whether it is intact.
+func isArchived(err error) bool { return errors.Is(err, store.ErrArchived) }
+
+// readable loads the manifest, and reports whether it is intact and not archived.
 func (c *chain) readable(ctx context.Context) (bool, error) {
+	if c.archived {
+		return false, nil
+	}
 	switch err := c.load(ctx); {
+	case c.archived:
 	case !isDamage(err):
 		return err == nil, err
 	case c.gone(ctx):

@@ -74,6 +74,7 @@ func joinExpired(ctx context.Context, chains []*chain, sets nameSets) error {
 }
 
 // mayJoin allows a guess only if no chain of the set of c is whole: a whole one may be another ensemble's last backup.
+// An archived chain may join, because no run removes it and no reader gets data from it.
 func mayJoin(ctx context.Context, c, later *chain, chains []*chain, sets nameSets) (bool, error) {
 	for _, peer := range chains {
 		if sets.first(peer.name) != sets.first(c.name) {
@@ -83,7 +84,7 @@ func mayJoin(ctx context.Context, c, later *chain, chains []*chain, sets nameSet
 		if err != nil {
 			return false, err
 		}
-		if !isExpired {
+		if !isExpired && !peer.archived {
 			return sameByManifests(ctx, peer, later)
 		}
 	}

@@ -20,10 +20,15 @@ import (
 type line struct {
 	name   string   // that of its first chain, even after that is removed
 	chains []*chain // oldest first
-	head   *chain   // the newest that has a manifest, loaded; nil if none has
+	head   *chain   // the newest that has a manifest, loaded; nil if none has, or if that one is archived
 }
 
 func (l *line) newest() *chain { return l.chains[len(l.chains)-1] }
+
+// archived reports whether the end of the line is unknown because its manifest is archived.
+func (l *line) archived() bool {
+	return l.head == nil && slices.ContainsFunc(l.chains, func(c *chain) bool { return c.archived })
+}
 
 // blank reports whether the line has not a single transaction. Any young server passes through its end.
 func (l *line) blank() bool {
@@ -51,6 +56,9 @@ func (h *history) lastRun() (t time.Time) {
 	for _, l := range h.lines {
 		if l.head != nil && l.head.Time.After(t) {
 			t = l.head.Time
+		}
+		if l.archived() && l.newest().lastWritten().After(t) {
+			t = l.newest().lastWritten()
 		}
 	}
 	return t
@@ -114,6 +122,11 @@ func (t *target) historyOf(l *line) *history {
 func (t *target) others(own *line) []*history {
 	ours := t.historyOf(own)
 	return slices.DeleteFunc(slices.Clone(t.histories), func(h *history) bool { return h == ours })
+}
+
+// unarchived returns the histories that a server can be compared with.
+func (t *target) unarchived() []*history {
+	return slices.DeleteFunc(slices.Clone(t.histories), func(h *history) bool { return h.last().archived() })
 }
 
 // linesOf groups chains, which are in the order of their names.
@@ -194,7 +207,7 @@ func sameByManifests(ctx context.Context, a, b *chain) (bool, error) {
 
 func newestReadable(ctx context.Context, chains []*chain) (*chain, error) {
 	for _, c := range slices.Backward(chains) {
-		if ok, err := c.readable(ctx); err != nil {
+		if ok, err := c.readable(ctx); err != nil || c.archived {
 			return nil, err
 		} else if ok {
 			return c, nil

@@ -51,12 +51,15 @@ func (c *chain) load(ctx context.Context) error {
 	last := names[len(names)-1]
 	m, tag, err := c.readManifest(ctx, last)
 	if err != nil {
+		c.archived = isArchived(err)
 		return err
 	}
 	if last != manifest.Name && c.has(manifest.Name) {
 		// A run with more rights, or of an earlier version, may have replaced the first one since.
 		first, _, err := c.readManifest(ctx, manifest.Name)
-		if err != nil && !isDamage(err) {
+		superseded := isArchived(err) && c.objects[manifest.Name].Written.Before(c.objects[last].Written)
+		if err != nil && !isDamage(err) && !superseded {
+			c.archived = isArchived(err)
 			return err
 		}
 		if err == nil && first.Last > m.Last {

@@ -110,7 +110,7 @@ func (s *Source) chains(ctx context.Context) ([]*chain, error) {
 		return nil, err
 	}
 	for _, l := range h.replaced {
-		if l.head == nil {
+		if l.head == nil && !l.archived() {
 			s.warnf("%s is left out: it has lost its manifest, and may have another history", l.newest())
 		}
 	}
@@ -132,9 +132,12 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 	if since.IsLatest() {
 		since = until
 	}
-	expired, all, err := skipExpired(ctx, all)
-	if err != nil {
-		return nil, err
+	var expired []*chain
+	if !since.IsLatest() { // the latest state needs only the newest chain
+		expired, all, err = skipExpired(ctx, all)
+		if err != nil {
+			return nil, err
+		}
 	}
 	i, err := s.choose(ctx, all, since, until)
 	if err != nil {
@@ -221,7 +224,7 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 		if until.IsLatest() {
 			break
 		}
-		if err := c.load(ctx); isDamage(err) {
+		if err := c.load(ctx); isDamage(err) || c.archived && passed != 0 {
 			s.warnf("a chain is left out: %v", err)
 			continue
 		} else if err != nil {

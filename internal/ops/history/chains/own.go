@@ -81,9 +81,9 @@ type descent struct {
 // claims returns those of a new line of the server. It downloads the last chain of each history.
 func (d descent) claims(ctx context.Context, t *target) (claims []claim, err error) {
 	var parents, former []*history
-	for _, h := range t.histories {
+	for _, h := range t.unarchived() {
 		found, err := d.relateTo(ctx, h.last())
-		if err != nil {
+		if err != nil && !isArchived(err) {
 			return nil, err
 		}
 		switch {
@@ -91,7 +91,7 @@ func (d descent) claims(ctx context.Context, t *target) (claims []claim, err err
 			parents = append(parents, h)
 		case d.wrote(h.last()):
 			former = append(former, h)
-		case found.For(evidence.ReplaceHistory) == evidence.Accept:
+		case err == nil && found.For(evidence.ReplaceHistory) == evidence.Accept:
 			claims = append(claims, claim{replaces, h.last().newest().name, time.Now()})
 		}
 	}

@@ -52,6 +52,9 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	if err != nil {
 		return err
 	}
+	if i := slices.IndexFunc(t.all, func(c *chain) bool { return c.archived }); i >= 0 {
+		r.warnf("--keep-for does not remove archived chains, such as %s: let the bucket expire them", t.all[i])
+	}
 	for _, c := range old {
 		if err := c.remove(ctx); err != nil {
 			return err
@@ -158,13 +161,15 @@ func (h *history) expired(ctx context.Context, own *line, limit time.Time) (old 
 		if len(earlier) == 0 || !keep.begun.Before(limit) {
 			continue
 		}
-		if err := keep.check(ctx); isDamage(err) {
+		if err := keep.check(ctx); isDamage(err) || isArchived(err) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 		for _, c := range slices.Backward(earlier) {
-			if err := c.load(ctx); err != nil && !isDamage(err) {
+			if err := c.load(ctx); c.archived {
+				continue
+			} else if err != nil && !isDamage(err) {
 				return nil, err
 			}
 			// The age of a future-dated chain is unknown, so it expires together with a later chain.
@@ -184,7 +189,7 @@ const unknownKeep = 7 * 24 * time.Hour
 // ensemble seems to be continued by its restored copy. A copy with a short --keep-for would then remove all its backups.
 func (l *line) hasEnded(limit time.Time) bool {
 	if l.head == nil {
-		return true
+		return !l.archived()
 	}
 	keepFor := cmp.Or(time.Duration(l.head.KeepSeconds)*time.Second, unknownKeep)
 	return l.head.Time.Before(limit) && time.Since(l.head.Time) > keepFor

@@ -168,7 +168,7 @@ func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
 		return r.beginChain(ctx, t, "", notesOf(restored.claims))
 	case isDamage(err) && last.gone(ctx):
 		return fmt.Errorf("%s %w", last, errVanished)
-	case isDamage(err):
+	case isDamage(err), isArchived(err):
 		r.warnf("a new chain is needed: %v", err)
 	case err != nil:
 		return err
@@ -219,10 +219,10 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	switch {
 	case hasParent:
 		r.warnf("a new chain is needed: no log continues %s, as after a restore, so the target may lack the moments in between", r.store.Path(parent))
-	case len(claims) < len(t.histories) && !r.Unattended:
+	case len(claims) < len(t.unarchived()) && !r.Unattended:
 		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or emptied, back up into a new place, or give --keep-for)",
 			backup.ErrOtherHistory, t.top)
-	case isDamage(newest.load(ctx)) && !newest.unfinished():
+	case isDamage(newest.load(ctx)) && !newest.unfinished(), newest.archived:
 		r.warnf("a new chain is needed: %v", newest.load(ctx))
 	default:
 		r.warnf("a new chain is needed: the server's history continues none in %s; the server was restored or emptied, or is another one", t.top)

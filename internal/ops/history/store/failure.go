@@ -82,6 +82,8 @@ func (b *bucket) explain(doing, name string, err error) error {
 		err = fmt.Errorf("there are no keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE (%s)", keys)
 	case codeOf(err) == "NoSuchKey" && doing != "listing": // a store has taken that listing for the name of an object
 		err = fs.ErrNotExist
+	case codeOf(err) == "InvalidObjectState":
+		err = fmt.Errorf("%w (InvalidObjectState)", ErrArchived)
 	case answered:
 		text := fmt.Sprintf("%s answers %s: %s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."))
 		err = answerError{text + b.advice(doing, answer.ErrorCode()), isRefusal(err)}

@@ -71,6 +71,15 @@ func TestWriteInFlightIsNotOverwritten(t *testing.T) {
 	}
 }
 
+func TestArchivedObject(t *testing.T) {
+	storetest.Mock(t, func(w http.ResponseWriter, _ *http.Request) {
+		storetest.Refuse(w, http.StatusForbidden, "InvalidObjectState")
+	})
+	if _, _, err := open(t, storetest.Bucket).Get(t.Context(), "x"); !errors.Is(err, ErrArchived) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRetries(t *testing.T) {
 	for name, c := range map[string]struct {
 		status             int

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package chains
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/store"
+)
+
+// archive makes the objects with these prefixes unreadable, and fails the test if one is deleted.
+func (r *rig) archive(prefixes ...string) {
+	r.memory.before = func(call, name string) error {
+		switch {
+		case !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) }):
+		case call == "get":
+			return store.ErrArchived
+		case call == "delete":
+			r.Errorf("the archived %s is deleted", name)
+		}
+		return nil
+	}
+}
+
+func TestArchivedOldChainsBlockNothing(t *testing.T) {
+	for _, notesExpired := range []bool{false, true} {
+		inMemory(t, func(r *rig) {
+			r.runAfter(0, "1")
+			r.runAfter(day, "1 2")
+			r.runAfter(day, "1 2 3")
+			r.serve(late)
+			r.opt.Newest = true
+			r.runAfter(day, "1 2 3 4")
+			all := r.chains()
+			maps.DeleteFunc(r.memory.data, func(name string, _ []byte) bool {
+				return notesExpired && name < all[3].name && (strings.Contains(name, follows) || strings.Contains(name, historyNote))
+			})
+			r.archive(all[0].name, all[1].name, all[2].name)
+			r.wantRestored("now", "0x43")
+			r.wantRestored("0x40", "0x40")
+			_, err := r.restored("0x5")
+			wantText(r.T, err, "archived")
+			if backups, err := r.source().Backups(r.Context()); len(backups) != 4 {
+				r.Errorf("verify gets %v, %v", backups, err)
+			}
+			wantText(r.T, r.runAfter(8*day, "1 2 3 4 5").Warnings, "does not remove archived chains")
+			r.runAfter(8*day, "1 2 3 5 6")
+		})
+	}
+}
+
+func TestArchivedNewestChainIsNotReplaced(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.archive(r.chains()[1].name)
+		for _, at := range []string{"now", "0x5"} {
+			_, err := r.restored(at)
+			wantText(r.T, err, "archived")
+		}
+		r.opt.Unattended = false
+		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "a new chain is needed: the object is archived")
+		r.runAfter(8*day, "1 2 3 4")
+		r.wantQuestion(2)
+	})
+}
+
+func TestArchivedFirstManifestIsSuperseded(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		r.writeOnce()
+		r.runAfter(0, "1")
+		r.serve(middle)
+		r.runAfter(time.Hour, "1")
+		r.archive(r.chains()[0].key(manifest.Name))
+		r.wantRestored("now", "0x30")
+	})
+}
