@@ -63,9 +63,12 @@ func (c *conn) countPartial() {
 
 // countBlocked counts a write of b that may wait for the peer.
 func (c *conn) countBlocked(b *reply.Buffer) {
-	bytes := writerBytes + maxUnsent + min(cap(b.Bytes)-len(b.Bytes), reply.Small)
+	bytes := writerBytes + min(cap(b.Bytes)-len(b.Bytes), reply.Small)
 	if c.secured != nil {
 		bytes += min(len(b.Bytes), sealStep)
+	}
+	if !c.Socket().WindowOpen { // otherwise the kernel's part drains, and must not cost a burst of events its room
+		bytes += maxUnsent
 	}
 	c.client.Out().Blocks(bytes)
 }
