@@ -202,6 +202,9 @@ func (p Policy) Sheds(u Use, grown int64) bool {
 // Reports reports whether a learner tells its leader of clients that hold so many bytes. Sheds spares fewer.
 func (p Policy) Reports(local int64) bool { return p.Limit > 0 && local > p.Limit/watchShare }
 
+// Spare returns the memory that the data leaves below the ceiling.
+func (p Policy) Spare(u Use) int64 { return p.ceiling - u.Total() }
+
 // Danger returns the use above which a server disconnects steady clients.
 func (p Policy) Danger() int64 { return p.danger }
 

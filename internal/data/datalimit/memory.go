@@ -97,6 +97,9 @@ func (p Policy) unplanned() Policy {
 	return p
 }
 
+// NearLimit is like Short, but ignores the planned memory and other members.
+func (p Policy) NearLimit(u Use) bool { return p.Reached(u.Total(), warnAt) }
+
 // Reached reports whether bytes are at least that percentage of the limit.
 func (p Policy) Reached(bytes int64, percent int64) bool {
 	return p.Limit > 0 && bytes*100 >= p.Limit*percent

@@ -167,14 +167,15 @@ func TestConnectionLeavesTheRoundsAndReturns(t *testing.T) {
 	}
 }
 
-// The budget has room for about 30 responses, and each stalled client asks for ten.
+// The budget has room for about 30 responses, and each stalled client asks for ten. The data is near its limit.
 func TestHealthyReadBesideStalledReaders(t *testing.T) {
-	for stalled, most := range map[int]time.Duration{10: 0, 20: 4 * time.Second, 30: 4 * time.Second} {
+	for stalled, most := range map[int]time.Duration{20: 0, 40: 4 * time.Second} {
 		onVirtualTime(t, func(t *testing.T, m mode) {
 			opt := m.options(t)
 			opt.Hooks.OutLimit = 2 << 20
 			opt.Settings["maxClientCnxns"] = "0"
 			opt.Settings["maxSessionTimeout"] = "60000"
+			opt.Settings["memory.dataLimit"] = "600K"
 			addr := m.addr(servertest.Start(t, opt))
 			healthy, read := dial(t, addr, 60000), &proto.PathWatch{Path: "/"}
 			call(t, healthy, proto.OpSetData, &proto.SetData{Path: "/", Data: make([]byte, 500_000), Version: -1})

@@ -259,7 +259,7 @@ func (s *shared) endLocal(local *session.Session) {
 	}
 }
 
-// stalledAfter is how long a client may read nothing while others wait for its memory.
+// stalledAfter is the least time for which a client may stop reading while others wait for its memory.
 const stalledAfter = 3 * time.Second
 
 // reserve waits for what the call needs. It reports false if the reply is no longer wanted.
@@ -270,7 +270,7 @@ func (l *leftover) reserve(c *Client) bool {
 		srv.counts.MemoryWaits.Add(1)
 		ok = srv.budget.Reserve(l.needs, func() bool {
 			if srv.now()-since > stalledAfter {
-				srv.disconnectStalled()
+				srv.disconnectStalled(c.maxSilence())
 			}
 			return c.keepWaiting()
 		})
@@ -295,14 +295,18 @@ func (c *Client) keepWaiting() bool {
 const sweepPeriod = 250 * time.Millisecond
 
 // disconnectStalled disconnects all clients that hold memory without reading. If it spared some, other stalled
-// clients would take the little that it frees, and a healthy one would wait for each of them in turn.
-func (s *shared) disconnectStalled() {
+// clients would take the little that it frees, and a healthy one would wait for each of them in turn. A pause is
+// tolerated for as long as the waiting client's patience, unless the data is near its limit.
+func (s *shared) disconnectStalled(patience time.Duration) {
 	last, now := s.sweptAt.Load(), int64(s.now())
 	if now-last < int64(sweepPeriod) || !s.sweptAt.CompareAndSwap(last, now) {
 		return
 	}
+	if s.memory.Policy().NearLimit(s.memory.Use()) {
+		patience = 0
+	}
 	for _, c := range s.clients.all() {
-		if c.stoppedReading() {
+		if c.stoppedReading(patience) {
 			s.counts.SlowReaders.Add(1)
 			c.revoked.Store(true)
 			c.link.Reset("does not read what it asked for, and others wait for the memory")
@@ -311,8 +315,9 @@ func (s *shared) disconnectStalled() {
 }
 
 // stoppedReading reports whether the client's output is stuck, and not merely delayed by a congested link.
-func (c *Client) stoppedReading() bool {
-	if c.out.Stalled(stalledAfter) == 0 {
+func (c *Client) stoppedReading(patience time.Duration) bool {
+	pause := max(stalledAfter, min(patience, c.maxSilence()))
+	if c.out.Stalled(pause) == 0 {
 		return false
 	}
 	return !c.link.Socket().WindowOpen || c.link.Silence(c.timeout()/8) > c.maxSilence()

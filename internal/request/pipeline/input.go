@@ -56,8 +56,8 @@ type clientInput struct {
 	partial atomic.Int64 // see KeepsPartial
 }
 
-// sizeInput makes the budget for requests as large as the one for answers is now.
-func (s *shared) sizeInput() { s.admission.input.share.Store(s.budget.Capacity() / inputShares) }
+// sizeInput makes the budget for requests as large as the guaranteed one for responses.
+func (s *shared) sizeInput() { s.admission.input.share.Store(s.budget.MinCapacity() / inputShares) }
 
 // InputBytes returns the memory that requests hold, except in the shares of rate limits. An idle server has none.
 func (p *Pipeline) InputBytes() int64 {

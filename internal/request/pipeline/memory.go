@@ -41,6 +41,7 @@ func (m *Memory) Policy() datalimit.Policy { return *m.policy.Load() }
 func (m *Memory) SetPolicy(p datalimit.Policy) {
 	m.policy.Store(&p)
 	m.srv.sizeInput()
+	m.srv.budget.SetSpare(p.Spare(m.Use()))
 	m.mu.Lock()
 	m.reviewReports()
 	m.mu.Unlock()

@@ -83,14 +83,16 @@ func TestOnlySilentSendersAreDisconnected(t *testing.T) {
 
 func TestOnlyStalledReadersAreDisconnected(t *testing.T) {
 	for _, tc := range []struct {
-		name             string
-		pause, silence   time.Duration
-		windowOpen, want bool
+		name                        string
+		pause, silence              time.Duration
+		nearLimit, windowOpen, want bool
 	}{
-		{"a short pause", 2 * time.Second, 0, false, false},
-		{"a stopped process", 4 * time.Second, 0, false, true},
-		{"a congested link", 20 * time.Second, 9 * time.Second, true, false},
-		{"a dead host", 20 * time.Second, 11 * time.Second, true, true},
+		{"a long pause", 9 * time.Second, 0, false, false, false},
+		{"a stopped process", 11 * time.Second, 0, false, false, true},
+		{"a short pause near the limit", 2 * time.Second, 0, true, false, false},
+		{"a long pause near the limit", 4 * time.Second, 0, true, false, true},
+		{"a congested link", 20 * time.Second, 9 * time.Second, true, true, false},
+		{"a dead host", 20 * time.Second, 11 * time.Second, false, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -100,7 +102,10 @@ func TestOnlyStalledReadersAreDisconnected(t *testing.T) {
 				reader.does(piece("/large", 500_000))
 				reader.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
 				time.Sleep(tc.pause)
-				r.p.disconnectStalled()
+				if tc.nearLimit {
+					r.limitData(600_000, 0)
+				}
+				r.p.disconnectStalled(time.Minute)
 				if reader.hung != tc.want {
 					t.Errorf("the reader is disconnected: %t", reader.hung)
 				}

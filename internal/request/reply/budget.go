@@ -25,6 +25,7 @@ type Budget struct {
 	used    atomic.Int64 // bytes queued or reserved
 	queues  atomic.Int64 // that are part of used
 	garbage atomic.Int64 // bytes written since the last collection
+	spare   atomic.Int64 // see SetSpare
 	known   atomic.Int64 // the last result of Capacity, which takes a lock of the runtime
 
 	freed atomic.Pointer[chan struct{}] // closed when used falls; nil while no goroutine waits
@@ -40,9 +41,20 @@ func NewBudget(limit int64) *Budget {
 // Used returns the bytes that count against the budget.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// Capacity is the limit, or a quarter of the collector's if that is less.
+// SetSpare records how much memory the server's data leaves unused.
+func (b *Budget) SetSpare(bytes int64) {
+	b.spare.Store(bytes)
+	b.Capacity() // updates known
+}
+
+// MinCapacity is the Capacity without spare memory.
+func (b *Budget) MinCapacity() int64 { return min(b.limit, debug.SetMemoryLimit(-1)/4) }
+
+// Capacity is half of the spare memory, but between a quarter and half of the collector's limit, and within the
+// budget's own.
 func (b *Budget) Capacity() int64 {
-	capacity := min(b.limit, debug.SetMemoryLimit(-1)/4)
+	least := b.MinCapacity()
+	capacity := min(max(b.spare.Load()/2, least), 2*least, b.limit)
 	b.known.Store(capacity)
 	return capacity
 }

@@ -306,9 +306,9 @@ func (q *Queue) crowded() bool {
 	if q.budget.exhausted() {
 		return q.queued > least || q.blocked > 0
 	}
-	// Half of the budget is kept for clients without a backlog, so that they seldom wait for stalled ones.
+	// Most of the budget is kept for clients without a backlog, so that they seldom wait for stalled ones.
 	backlog := max(q.queued, q.writing) > Small
-	return q.queued > crowded || backlog && q.budget.Used() > q.budget.Capacity()/2
+	return q.queued > crowded || backlog && q.budget.Used() > q.budget.Capacity()/4
 }
 
 // WaitRoom blocks while the queue is crowded. Another goroutine must be writing it.

@@ -3,6 +3,7 @@
 package reply
 
 import (
+	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -82,7 +83,7 @@ func TestOutSum(t *testing.T) {
 	}
 	queue(&outs[1], crowded)
 	if !outs[0].Crowded() || outs[2].Crowded() {
-		t.Error("the second half of the budget is not kept for clients without a backlog")
+		t.Error("most of the budget is not kept for clients without a backlog")
 	}
 	queue(&outs[2], 9*crowded)
 	count("one client with much queued counts for half of the budget", Small+1+crowded+crowded)
@@ -96,6 +97,18 @@ func TestOutSum(t *testing.T) {
 	outs[1].Discard()
 	outs[0].Discard()
 	count("dropped", 0)
+}
+
+func TestCapacityFollowsSpareMemory(t *testing.T) {
+	const gib = int64(1 << 30)
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(8 * gib))
+	b := NewBudget(0)
+	for spare, want := range map[int64]int64{-gib: 2 * gib, 6 * gib: 3 * gib, 100 * gib: 4 * gib} {
+		b.SetSpare(spare)
+		if got := b.Capacity(); got != want {
+			t.Errorf("with %d spare bytes the capacity is %d, want %d", spare, got, want)
+		}
+	}
 }
 
 func TestReserveWaitsForAWrite(t *testing.T) {
