@@ -139,6 +139,11 @@ func (c *Client) SetAwaitingFrame(idle bool) {
 	c.admission.input.dueBy.Store(int64(due))
 }
 
+func (in *clientInput) isOverdue(now int64) bool {
+	due := in.dueBy.Load()
+	return due != 0 && due < now
+}
+
 // takeFrame returns the claim of the frame that is being served, or nil. The caller has to end it.
 func (in *clientInput) takeFrame() *limiter.Claim {
 	if in.frame.Load() == nil { // a swap costs more than a load
@@ -172,10 +177,15 @@ func (s *shared) disconnectStalledSenders(w waiter) {
 		return
 	}
 	now := int64(s.now())
-	for _, c := range s.clients.all() {
-		frame, due := c.admission.input.frame.Load(), c.admission.input.dueBy.Load()
-		overdue := frame != nil && frame.Competes(claim.Claim) && due != 0 && due < now
-		if overdue && !c.link.Socket().Unread {
+	var overdue []*Client
+	s.clients.each(func(c *Client) {
+		frame := c.admission.input.frame.Load()
+		if c.admission.input.isOverdue(now) && frame != nil && frame.Competes(claim.Claim) {
+			overdue = append(overdue, c)
+		}
+	})
+	for _, c := range overdue {
+		if !c.link.Socket().Unread && c.admission.input.isOverdue(now) { // its reader may have run meanwhile
 			c.link.Hangup("does not send the rest of its request, and others wait for the memory")
 		}
 	}
