@@ -42,9 +42,19 @@ func limits() []limit {
 	metrics.Read(heap)
 	total, released := int64(heap[0].Value.Uint64()), int64(heap[1].Value.Uint64())
 	return []limit{
-		{unhindered(), max(0, resident-(total-released))},
+		{unhindered(), max(0, resident-(total-released)) + socketBytes(limitFiles())},
 		{space, max(0, mapped-total)},
 	}
+}
+
+// socketBytes returns the socket buffers of the process's own cgroup. Only cgroup v2 counts them against its limit.
+func socketBytes(files []string) int64 {
+	for _, file := range files {
+		if dir, name := path.Split(file); name == highFile {
+			return readTable(dir + statFile)["sock"]
+		}
+	}
+	return 0
 }
 
 // usage returns the mapped and the resident bytes of the process.

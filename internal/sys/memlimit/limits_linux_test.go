@@ -43,6 +43,18 @@ func TestFindLimits(t *testing.T) {
 	}
 }
 
+func TestSocketBytes(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, statFile), []byte("anon 8192\nsock 4096\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]int64{highFile: 4096, "memory.limit_in_bytes": 0} {
+		if got := socketBytes(upwards(dir, "/", "/", name)); got != want {
+			t.Errorf("with %s: %d, want %d", name, got, want)
+		}
+	}
+}
+
 func TestReadLimit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "memory.max")
 	if got := readLimit(file); got != math.MaxInt64 {

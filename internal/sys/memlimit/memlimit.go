@@ -119,7 +119,7 @@ func Follow(ctx context.Context) {
 }
 
 // heap returns the limit for Go's heap. A tenth of each limit stays free, for growth until
-// the next reading and for kernel memory such as socket buffers. The heap always gets an
+// the next reading and for other kernel memory. The heap always gets an
 // eighth: with less the collector would run constantly and gain nothing.
 func heap(limits []limit) int64 {
 	least := int64(math.MaxInt64)
