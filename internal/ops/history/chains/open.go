@@ -224,7 +224,7 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 		if until.IsLatest() {
 			break
 		}
-		if err := c.load(ctx); isDamage(err) || c.archived && passed != 0 {
+		if err := c.load(ctx); isDamage(err) || c.archived && ended != nil {
 			s.warnf("a chain is left out: %v", err)
 			continue
 		} else if err != nil {
