@@ -15,6 +15,7 @@ import (
 
 // archive makes the objects with these prefixes unreadable, and fails the test if one is deleted.
 func (r *rig) archive(prefixes ...string) {
+	r.memory.class = "INTELLIGENT_TIERING" // only a read shows which objects are archived
 	r.memory.before = func(call, name string) error {
 		switch {
 		case !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) }):
@@ -78,5 +79,16 @@ func TestArchivedFirstManifestIsSuperseded(t *testing.T) {
 		r.runAfter(time.Hour, "1")
 		r.archive(r.chains()[0].key(manifest.Name))
 		r.wantRestored("now", "0x30")
+	})
+}
+
+func TestChainWithOnlyItsSnapshotArchivedIsKept(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		r.runAfter(0, "1")
+		r.archive(r.chains()[0].key("snapshot."))
+		wantText(r.T, r.runAfter(time.Hour, "1 2").Warnings, "a new chain is needed")
+		_, err := r.restored("now")
+		must(r.T, err)
+		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "does not remove archived chains")
 	})
 }

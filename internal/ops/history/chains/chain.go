@@ -55,7 +55,7 @@ type chain struct {
 	*manifest.Manifest
 	lastManifest string // the name of the one that was added last
 	tag          string // of that object
-	archived     bool   // the manifest is, so the content and the age of the chain are unknown
+	archived     bool   // the manifest is archived; expired also sets it for any other object
 }
 
 // list returns the chains in s, oldest first, and the top of s as if it were one.
@@ -156,6 +156,32 @@ type damage struct{ error }
 func isDamage(err error) bool { return errors.As(err, new(damage)) }
 
 func isArchived(err error) bool { return errors.Is(err, store.ErrArchived) }
+
+// probeArchived returns the error of the first of these objects that is archived. It reads no content.
+// A lifecycle rule may archive the large objects of a chain and leave its manifest readable.
+func (c *chain) probeArchived(ctx context.Context, objects ...string) error {
+	for _, name := range objects {
+		r, _, err := c.store.Get(ctx, c.key(name))
+		if err == nil {
+			r.Close()
+		} else if isArchived(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkRestorable is check, and also fails if the first snapshot is archived. A rule by age reaches that object first.
+func (c *chain) checkRestorable(ctx context.Context) error {
+	if err := c.check(ctx); err != nil {
+		return err
+	}
+	first := objectsOf(c.Files[0])[0]
+	if class := c.objects[first].Class; class == "" || class == "STANDARD" { // spares most runs the request
+		return nil
+	}
+	return c.probeArchived(ctx, first)
+}
 
 // readable loads the manifest, and reports whether it is intact and not archived.
 func (c *chain) readable(ctx context.Context) (bool, error) {

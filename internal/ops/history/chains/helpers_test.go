@@ -55,6 +55,7 @@ func wantText(t *testing.T, got any, want string) {
 type memory struct {
 	data    map[string][]byte
 	written map[string]time.Time
+	class   string                        // of all objects
 	lax     bool                          // it ignores conditions
 	before  func(call, name string) error // may be nil
 }
@@ -84,7 +85,7 @@ func (m *memory) List(_ context.Context, folder string) (objects []store.Object,
 	err = m.call("list", folder)
 	for _, name := range slices.Sorted(maps.Keys(m.data)) {
 		if dir, base, _ := strings.Cut(name, "/"); dir == folder {
-			objects = append(objects, store.Object{Name: base, Size: int64(len(m.data[name])), Tag: m.tag(name), Written: m.written[name]})
+			objects = append(objects, store.Object{Name: base, Size: int64(len(m.data[name])), Tag: m.tag(name), Written: m.written[name], Class: m.class})
 		} else if folder == "" {
 			folders = append(folders, dir)
 		}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -161,16 +162,18 @@ func (h *history) expired(ctx context.Context, own *line, limit time.Time) (old 
 		if len(earlier) == 0 || !keep.begun.Before(limit) {
 			continue
 		}
-		if err := keep.check(ctx); isDamage(err) || isArchived(err) {
+		if err := keep.checkRestorable(ctx); isDamage(err) || isArchived(err) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 		for _, c := range slices.Backward(earlier) {
-			if err := c.load(ctx); c.archived {
-				continue
-			} else if err != nil && !isDamage(err) {
+			if err := c.load(ctx); err != nil && !isDamage(err) && !isArchived(err) {
 				return nil, err
+			}
+			c.archived = c.archived || c.probeArchived(ctx, slices.Collect(maps.Keys(c.objects))...) != nil
+			if c.archived {
+				continue
 			}
 			// The age of a future-dated chain is unknown, so it expires together with a later chain.
 			if c.ended().Before(limit) || past.InFuture(c.ended()) && len(old) > 0 {

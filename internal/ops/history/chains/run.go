@@ -152,7 +152,7 @@ func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
 	last := own.newest()
 	err = last.load(ctx)
 	if err == nil && !r.dir { // ToDir checks a directory, and pauses for the server
-		err = last.check(ctx)
+		err = last.checkRestorable(ctx)
 	}
 	if err == nil {
 		// This comes before a new chain too, so that no moment falls between the two.

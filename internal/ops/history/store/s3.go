@@ -87,7 +87,7 @@ func (b *bucket) List(ctx context.Context, folder string) (objects []Object, fol
 		}
 		for _, o := range page.Contents {
 			if name := strings.TrimPrefix(aws.ToString(o.Key), prefix); name != "" { // not the marker of the folder
-				objects = append(objects, Object{name, aws.ToInt64(o.Size), tagOf(o.ETag), aws.ToTime(o.LastModified)})
+				objects = append(objects, Object{name, aws.ToInt64(o.Size), tagOf(o.ETag), aws.ToTime(o.LastModified), string(o.StorageClass)})
 			}
 		}
 		for _, p := range page.CommonPrefixes {

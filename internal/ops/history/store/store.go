@@ -37,6 +37,7 @@ type Object struct {
 	Size    int64
 	Tag     string // changes with the content; "" if the store has none
 	Written time.Time
+	Class   string // its storage class, such as GLACIER; "" if the store has none
 }
 
 // The conditions of Put, other than a Tag.
