@@ -27,7 +27,7 @@ func (c *controlFlags) findAdminServer(ctx context.Context) error {
 		c.Servers = []string{u.String()}
 		return nil
 	}
-	s, err := useLocalServer("--admin")
+	s, err := useLocalServer(ctx, "--admin")
 	if err != nil {
 		return err
 	}

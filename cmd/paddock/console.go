@@ -167,7 +167,7 @@ func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
 	switch {
 	case errors.Is(err, local.ErrSeveral) && closed:
 		return fmt.Errorf("name the server with --server and --from: %w", err)
-	case err != nil && closed: // a plain server may start later
+	case closed && (err != nil || hasPlainServerBeside(s)): // a plain server may start later
 		return nil
 	case err != nil:
 		printWarning("History needs --from: " + err.Error())

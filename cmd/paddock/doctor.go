@@ -51,7 +51,7 @@ func doctorCommand() *cobra.Command {
 			}
 			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
 			if len(opt.Files)+len(args)+len(ask.servers) == 0 {
-				if err := examineLocalServer(cmd.Context(), &opt); err != nil {
+				if err := targetLocalServer(cmd.Context(), &opt); err != nil {
 					return err
 				}
 			}
@@ -63,16 +63,16 @@ func doctorCommand() *cobra.Command {
 	return cmd
 }
 
-// examineLocalServer replaces the default address in opt if nothing listens there. It adds no file to an address
+// targetLocalServer replaces the default address in opt if nothing listens there. It adds no file to an address
 // that works: the checks of the files load a second tree, and may change the exit status that a script relies on.
-func examineLocalServer(ctx context.Context, opt *doctor.Options) error {
+func targetLocalServer(ctx context.Context, opt *doctor.Options) error {
 	if !isClosed(ctx, opt.Addrs[0]) {
 		if s, err := findLocalServer(); err == nil && s.Config != nil {
 			fmt.Fprintf(os.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor %s\n", s.Source)
 		}
 		return nil
 	}
-	s, err := useLocalServer("its zoo.cfg or HOST:PORT")
+	s, err := useLocalServer(ctx, "its zoo.cfg or HOST:PORT")
 	switch {
 	case errors.Is(err, local.ErrSeveral):
 		return err

@@ -35,13 +35,28 @@ func findLocalServer() (*local.Server, error) {
 }
 
 // useLocalServer finds the local server and announces it. Its error asks for the given flags.
-func useLocalServer(flags string) (*local.Server, error) {
+func useLocalServer(ctx context.Context, flags string) (*local.Server, error) {
 	s, err := findLocalServer()
+	switch {
+	case err != nil || s.ListensOnDefaultAddr():
+	case !isClosed(ctx, dial.DefaultServer):
+		err = fmt.Errorf("%w:\n  %s\n  another one at %s", local.ErrSeveral, s, dial.DefaultServer)
+	case hasPlainServerBeside(s):
+		err = fmt.Errorf("%w:\n  %s\n  a stopped one in %s", local.ErrSeveral, s, config.DefaultDataDir(os.Getenv))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("name the server with %s: %w", flags, err)
 	}
 	announceLocalServer(s)
 	return s, nil
+}
+
+// hasPlainServerBeside reports whether the default data directory has the files of another server than s.
+// A command that is meant for that server must not move to s while it is down.
+func hasPlainServerBeside(s *local.Server) bool {
+	dir := config.DefaultDataDir(os.Getenv)
+	_, err := past.Open(dir)
+	return err == nil && !config.SameFile(dir, s.DataDir)
 }
 
 func announceLocalServer(s *local.Server) {
@@ -66,7 +81,7 @@ func openLocalFiles(ctx context.Context, settings *dial.Settings) (*past.Files, 
 		}
 		return files, nil, nil
 	}
-	s, err := useLocalServer("--from")
+	s, err := useLocalServer(ctx, "--from")
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
 	}

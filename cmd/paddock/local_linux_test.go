@@ -111,6 +111,10 @@ func TestLookupAmongSeveralServers(t *testing.T) {
 		h.want(undoConfig+" --from @/other/zoo.cfg --server localhost:2183", 0, "1 created")
 
 		second.Kill()
+		unlisted, _ := h.serve("@/unlisted.cfg", "dataDir=@/c clientPort=2181 admin.enableServer=false")
+		h.want(undoConfig, 1, "several local servers", "another one at localhost:2181")
+		h.want("admin set maxClientCnxns=7", 1, "several local servers")
+		unlisted.Kill()
 		h.want(undoConfig+" --server localhost:2182", 2, "give both")
 		h.want("backup @/copy --server localhost:2182", 1, "--from")
 		h.want(undoConfig, 0, foundLocal+packageConfig, "1 created")
@@ -131,6 +135,9 @@ func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
 		h.want("admin settings clientPort", 0, "clientPort=2181")
 		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181")
 		plain.Stop(t, syscall.SIGTERM)
+		for _, line := range []string{undoConfig, "admin set maxClientCnxns=7", "doctor"} {
+			h.want(line, 1, "several local servers", "a stopped one in @/home")
+		}
 		h.want("history /config --data", 0, "plain-value", "for the running server, give --from "+packageConfig)
 
 		// The package takes over the port, and the files of the plain server stay behind.
@@ -140,6 +147,18 @@ func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
 		h.want(undoConfig, 0, foundLocal+packageConfig)
 		h.want("cli get /config", 0, "package-value")
 		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181", "run: paddock doctor "+packageConfig)
+	})
+}
+
+func TestLookupUsesThePortInForce(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.write(packageConfig, "dataDir=@/a\nclientPort=2181")
+		h.start("server --port 2190 " + packageConfig)
+		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined localhost:2190")
+		if out := h.want("backup @/copy", 0, "backup=full"); strings.Contains(out, ":2181") {
+			t.Error(out)
+		}
 	})
 }
 

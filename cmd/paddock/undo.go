@@ -126,7 +126,7 @@ func (w *writeFlags) open(ctx context.Context, from string, since, until past.Mo
 
 // openLocal is open for the local server, after the defaults have failed with defaultErr.
 func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr error) (*past.Files, *zk.Client, error) {
-	s, err := useLocalServer("--from (its zoo.cfg) and --server (its address)")
+	s, err := useLocalServer(ctx, "--from (its zoo.cfg) and --server (its address)")
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
 	}

@@ -50,7 +50,7 @@ func checkJSON(name, line string) error {
 		typed := bytes.TrimSpace([]byte(unquote(w)))
 		if json.Valid(typed) && (typed[0] == '{' || typed[0] == '[') && !json.Valid(escaped.ReplaceAll(typed, []byte("$1"))) {
 			return badf("The value is not stored: backslashes are escape characters, and dropping them would make this JSON invalid. " +
-				"Double each backslash, or use `set -f FILE PATH`.")
+				"Double each backslash, or use `set -f FILE PATH` or `create -f FILE PATH`.")
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,7 +30,7 @@ var ErrSeveral = errors.New("found several local servers")
 // A Server is a running server.
 type Server struct {
 	Source   string         // its zoo.cfg, or its directories if Config is nil; in the syntax of --from
-	Config   *config.Config // nil if it has no zoo.cfg, or one that loads only with the server's own environment
+	Config   *config.Config // nil if it has no zoo.cfg, or one that depends on the server's own flags or environment
 	JAASFile string         // holds the login of a container's ZOO_CLIENT_USER; or ""
 	datadir.ServerNote
 
@@ -46,6 +47,12 @@ func (s *Server) ClientAddr(useTLS bool) string {
 		return "localhost" + addr
 	}
 	return addr
+}
+
+// ListensOnDefaultAddr reports whether localhost:2181 leads to s.
+func (s *Server) ListensOnDefaultAddr() bool {
+	defaults := []string{":2181", "127.0.0.1:2181", "[::1]:2181"}
+	return slices.Contains(defaults, s.Addr) || slices.Contains(defaults, s.SecureAddr)
 }
 
 // Getenv is os.Getenv, plus the option files of the package's unit.
@@ -142,8 +149,8 @@ func (s *Server) load() error {
 		}
 		dir = strings.TrimSpace(config.ParseKeys(string(text))["dataDir"])
 	}
-	if dir == "" {
-		return errors.New("it has no dataDir")
+	if !filepath.IsAbs(dir) {
+		return errors.New("it has no absolute dataDir")
 	}
 	if _, err := os.ReadFile(datadir.ServerNotePath(dir)); errors.Is(err, fs.ErrPermission) {
 		return err
@@ -152,10 +159,20 @@ func (s *Server) load() error {
 	if s.Addr+s.SecureAddr == "" {
 		return fmt.Errorf("no paddock server is running in %s", dir)
 	}
-	if files, err := past.Locate(s.Source); err == nil {
+	if files, err := past.Locate(s.Source); err == nil && s.hasPortOf(files.Config) {
 		s.Config = files.Config
 	} else {
 		s.Source = s.DataDir + "," + s.LogDir
 	}
 	return nil
+}
+
+// hasPortOf reports whether s listens on the client port of cfg, which may be nil. A flag may have overridden it.
+func (s *Server) hasPortOf(cfg *config.Config) bool {
+	if cfg == nil {
+		return true
+	}
+	_, configured, _ := net.SplitHostPort(cfg.ClientAddr)
+	_, actual, _ := net.SplitHostPort(s.Addr)
+	return configured == actual
 }
