@@ -77,7 +77,7 @@ func New() *Tree { return NewLimited(math.MaxInt64) }
 func NewLimited(limit int64) *Tree { return newTree(limit, memory{}) }
 
 // NewOnHeap is like New but takes all memory from Go's heap. A reader that comes after
-// Close then cannot crash the process, and the race detector sees every access.
+// Close then cannot crash the process.
 func NewOnHeap() *Tree { return newTree(math.MaxInt64, memory{onHeap: true}) }
 
 func newTree(limit int64, mem memory) *Tree {

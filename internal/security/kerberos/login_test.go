@@ -29,10 +29,10 @@ func (j journal) next(t *testing.T, message string) (at, until time.Time) {
 	t.Helper()
 	select {
 	case r := <-j:
+		if !strings.Contains(r.Message, message) {
+			t.Fatalf("logged %q, want %q", r.Message, message)
+		}
 		r.Attrs(func(a slog.Attr) bool {
-			if !strings.Contains(r.Message, message) {
-				t.Fatalf("logged %q with %v, want %q", r.Message, a, message)
-			}
 			until, _ = a.Value.Any().(time.Time)
 			return false
 		})
