@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/observe/logging"
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/store"
@@ -99,7 +100,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		return err
 	}
 	var schedule chains.Schedule
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	log := slog.New(slog.NewTextHandler(logging.Stderr(), nil))
 	if b.schedule.metrics != "" {
 		port, err := exporter.ServeBackups(b.schedule.metrics, schedule.Status, log)
 		if err != nil {
