@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"paddock/proto"
 )
@@ -87,6 +88,10 @@ func (l *listing) resolve(m Moment) (at Point, last bool, err error) {
 		return at, false, fmt.Errorf("%s is ambiguous, because the changes after %s up to %s are dated in the future: name a zxid",
 			m, at, r.lastFutureWrite)
 	}
+	if r.inClockJump() {
+		return at, false, fmt.Errorf("%s is ambiguous, because the clock went back by %v and may have jumped ahead between %s and %s: name a zxid",
+			m, r.stepBack.Round(time.Second), at, next.to)
+	}
 	return at, next == nil && !damaged, l.check(m, at, next)
 }
 
@@ -99,9 +104,27 @@ type resolver struct {
 	next            *step  // the step after at
 	nextTrusted     *Point // the first after at with a plausible time
 	lastFutureWrite *Point // the last znode write between at and nextTrusted
+
+	stepBack time.Duration // the largest between two past times
+}
+
+// inClockJump reports whether the moment lies in a pause that a step back explains for the most part. A wrong
+// clock and its correction leave one step in each direction, and the logs do not show which side was right.
+func (r *resolver) inClockJump() bool {
+	if r.moment.kind != byTime || r.next == nil || r.stepBack <= maxSkew {
+		return false
+	}
+	if r.moment.order(r.at) == 0 || r.moment.order(r.next.to) == 0 { // the exact time of a transaction
+		return false
+	}
+	pause := r.next.to.Time.Sub(r.at.Time)
+	return pause/2 <= r.stepBack && r.stepBack <= pause
 }
 
 func (r *resolver) step(s step) error {
+	if s.from.logged && s.to.logged && s.to.Time.Before(s.from.Time) && !InFuture(s.from.Time) {
+		r.stepBack = max(r.stepBack, s.from.Time.Sub(s.to.Time))
+	}
 	switch {
 	case !r.moment.Includes(s.to):
 		r.exclude(s)

@@ -223,6 +223,19 @@ func TestClockThatWasAhead(t *testing.T) {
 	s.wantChanges(Query{Since: second(65)}, "create /f", "create /g")
 }
 
+func TestTimeThatAWrongClockSkipped(t *testing.T) {
+	for _, offset := range []int64{-5000, 5000} {
+		s := newStage(t, true)
+		s.log(1, 10_000, "+/a")
+		s.log(2, 10_100+offset, "+/b")
+		s.log(3, 10_200+offset, "+/c")
+		s.log(4, 10_300, "+/d")
+		s.log(5, 90_000, "+/e")
+		s.wantTree(second(10_150), "is ambiguous")
+		s.wantTree(second(50_000), "[/a /b /c /d]")
+	}
+}
+
 // A host that boots with its clock behind begins a log with that time.
 func TestClockThatWasBehind(t *testing.T) {
 	s := newStage(t, true)
