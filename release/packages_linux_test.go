@@ -137,15 +137,14 @@ func TestTakeOver(t *testing.T) {
 }
 
 // An upgrade on all machines at once must not stop an ensemble. A recorder takes the place of systemctl.
+// The stage vm checks the deb under a real systemd.
 func TestOnlyRemovalStopsServer(t *testing.T) {
-	for _, format := range []string{"deb", "rpm"} {
-		r := freshDebian(t)
-		r.shell(t, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$*" >>/calls\n' >/usr/bin/systemctl`)
-		r.install(t, format)
-		r.install(t, format)
-		r.remove(t, format)
-		if got := read(t, r.dir+"/calls"); got != "daemon-reload\ndaemon-reload\nstop paddock.service\ndisable paddock.service\n" {
-			t.Errorf("%s called systemctl with:\n%s", format, got)
-		}
+	r := freshDebian(t)
+	r.shell(t, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$*" >>/calls\n' >/usr/bin/systemctl`)
+	r.install(t, "rpm")
+	r.install(t, "rpm")
+	r.remove(t, "rpm")
+	if got := read(t, r.dir+"/calls"); got != "daemon-reload\ndaemon-reload\nstop paddock.service\ndisable paddock.service\n" {
+		t.Errorf("the rpm called systemctl with:\n%s", got)
 	}
 }
