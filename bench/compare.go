@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"zkbench/internal/load"
 )
 
 // A comparison runs scenarios on several systems alternately.
@@ -34,6 +32,7 @@ func (c *comparison) flags(command string) *flag.FlagSet {
 	fs := flag.NewFlagSet(command, flag.ExitOnError)
 	fs.IntVar(&c.rounds, "rounds", 0, "rounds of each scenario (default: 3 for most)")
 	fs.DurationVar(&c.duration, "d", 1500*time.Millisecond, "measured time of one load; twice that at a fixed rate")
+	fs.DurationVar(&c.warmup, "warmup", 0, "time limit per JVM for repeating scenarios until its JIT compilers are idle (default: 60 times -d)")
 	fs.StringVar(&c.only, "only", "", "run only the scenarios that match this `regexp`")
 	return fs
 }
@@ -42,7 +41,6 @@ func compareMain(args []string) error {
 	var c comparison
 	fs := c.flags("compare")
 	set := fs.String("set", "quick", "sets of scenarios, with commas between them: "+names(sets))
-	fs.DurationVar(&c.warmup, "warmup", 0, "time limit per JVM for the warm-up of the set production (default: ten times -d)")
 	chart := fs.String("chart", "", "plot the read mixes of the set production into this SVG `file`")
 	fs.Parse(args)
 	err := c.run(*set, fs.Args())
@@ -179,33 +177,4 @@ func (c *comparison) check(s *system, what string, err error) bool {
 		c.failures = append(c.failures, fmt.Errorf("%s: %s: %w", s.name, what, err))
 	}
 	return err == nil
-}
-
-// warmUp gives a JIT compiler its time. Each of three workloads runs for 100,000
-// operations, or for as long as four measured loads. A server with TLS gets
-// handshakes, reads and writes on that port, since its scenarios create nothing.
-func (c *comparison) warmUp(s *system, p phase) error {
-	if p.kinds()&needsRehearsal != 0 {
-		return rehearse(s, p.scenarios, c.duration, cmp.Or(c.warmup, 10*c.duration))
-	}
-	if s.kind != zooKeeper || len(s.servers) == 0 {
-		return nil
-	}
-	loads := []string{"read", "write", "createdelete"}
-	if s.hasTLS {
-		s, loads = s.secure(), loads[:2]
-		if _, err := churn.run(s, 2*c.duration); err != nil {
-			return err
-		}
-	}
-	for _, workload := range loads {
-		for ops, end := 0, clock()+4*c.duration; ops < 100_000 && clock() < end; {
-			r, err := s.load(s.addrs(), load.Spec{Workload: workload, InFlight: 8, Ops: 25_000})
-			if err != nil {
-				return err
-			}
-			ops += r.Ops
-		}
-	}
-	return nil
 }

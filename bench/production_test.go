@@ -100,7 +100,11 @@ func TestRehearsalWaitsForTheCompiler(t *testing.T) {
 		}
 		return nil, nil
 	}}
-	must(t, rehearse(&system{kind: zooKeeper, servers: []*server{{pid: pid}}}, []scenario{compile}, time.Second, time.Hour))
+	unmarked := scenario{"unmarked", zooKeeper, func(*system, time.Duration) ([]metric, error) {
+		t.Error("a scenario that is not marked as rehearsed ran during the warm-up")
+		return nil, nil
+	}}
+	must(t, rehearse(&system{kind: zooKeeper, servers: []*server{{pid: pid}}}, append(rehearsed(compile), unmarked), time.Second, time.Hour))
 	if runs != 3 {
 		t.Errorf("%d runs, want 3", runs)
 	}

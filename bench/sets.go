@@ -48,7 +48,7 @@ var (
 	keeperMix       = onAll("ClickHouse Keeper's mix 64×1", load.Spec{Workload: "clickhouse-keeper", Conns: 64})
 	million         = recovery(1_000_000)
 
-	ensembleLoads = []scenario{
+	ensembleLoads = rehearsed(
 		onAll("read 50×4", load.Spec{Workload: "read", InFlight: 4}),
 		writeDeep,
 		onSome("write at the leader 50×1", theLeader, load.Spec{Workload: "write"}),
@@ -56,7 +56,7 @@ var (
 		mixed,
 		multi,
 		atRate("write", 500),
-	}
+	)
 )
 
 func atRate(workload string, rate int) scenario {
@@ -81,10 +81,13 @@ func series(of func(workload string, n int) scenario, sizes ...int) (all []scena
 
 var sets = map[string][]phase{
 	"table": {
-		{1, 3, []scenario{read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000), clickHouse}},
+		{1, 3, append(
+			rehearsed(read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000)),
+			clickHouse, // not rehearsed: its million znodes would stay in the tree for the other scenarios
+		)},
 		{0, 3, []scenario{startup}},
 		{0, 1, []scenario{million}},
-		{3, 3, []scenario{raftKeeperMix, keeperMix}},
+		{3, 3, rehearsed(raftKeeperMix, keeperMix)},
 		{3, 3, slices.Concat(ensembleLoads, []scenario{clickHouse, away(1_000_000, 3*time.Second)})},
 		{3, 3, []scenario{failover(10_000)}},
 	},
@@ -121,7 +124,7 @@ var sets = map[string][]phase{
 		{3, 3, []scenario{failover(10_000), failover(200_000)}},
 	},
 	"tls": {
-		{1, 3, []scenario{overTLS(read), read, overTLS(readDeep), overTLS(write), write, overTLS(writeDeep), overTLS(churn)}},
+		{1, 3, rehearsed(overTLS(read), read, overTLS(readDeep), overTLS(write), write, overTLS(writeDeep), overTLS(churn))},
 		{1, 1, []scenario{overTLS(idleSessions(2000))}},
 	},
 	"recovery": {{0, 1, []scenario{recovery(100_000), million}}},
@@ -130,7 +133,7 @@ var sets = map[string][]phase{
 		{3, 3, []scenario{writeDeep, multi, clickHouse}},
 	},
 	"production":      productionSet(),
-	"published":       {{3, 3, []scenario{raftKeeperMix, keeperMix}}},
+	"published":       {{3, 3, rehearsed(raftKeeperMix, keeperMix)}},
 	"stages":          {{1, 3, []scenario{serialStages(1_000_000)}}},
 	"stages-ensemble": {{3, 3, []scenario{serialStages(1_000_000)}}},
 	"regress": {

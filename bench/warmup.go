@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"time"
+
+	"zkbench/internal/load"
+	"zkbench/internal/meter"
+)
+
+// warmUp gives a JIT compiler its time. In a phase without rehearsed scenarios,
+// each of three workloads runs for 100,000 operations, or for as long as four measured loads.
+// A server with TLS gets handshakes, reads and writes on that port, since its scenarios create nothing.
+func (c *comparison) warmUp(s *system, p phase) error {
+	if p.kinds()&needsRehearsal != 0 {
+		return rehearse(s, p.scenarios, c.duration, cmp.Or(c.warmup, 60*c.duration))
+	}
+	if s.kind != zooKeeper || len(s.servers) == 0 {
+		return nil
+	}
+	loads := []string{"read", "write", "createdelete"}
+	if s.hasTLS {
+		s, loads = s.secure(), loads[:2]
+		if _, err := churn.run(s, 2*c.duration); err != nil {
+			return err
+		}
+	}
+	for _, workload := range loads {
+		for ops, end := 0, clock()+4*c.duration; ops < 100_000 && clock() < end; {
+			r, err := s.load(s.addrs(), load.Spec{Workload: workload, InFlight: 8, Ops: 25_000})
+			if err != nil {
+				return err
+			}
+			ops += r.Ops
+		}
+	}
+	return nil
+}
+
+// rehearsed marks scenarios for rehearse. They report what is left of a JVM's warm-up.
+func rehearsed(scenarios ...scenario) (all []scenario) {
+	for _, sc := range scenarios {
+		all = append(all, scenario{sc.name, sc.kinds | needsRehearsal, func(s *system, d time.Duration) ([]metric, error) {
+			compiled := watchCompilers(s)
+			metrics, err := sc.run(s, d)
+			if meter.CompilerCPU(s.pids()...) > 0 {
+				metrics = append(metrics, metric{"JIT compilers", "% of CPU", compiled(), false})
+			}
+			return metrics, err
+		}})
+	}
+	return all
+}
+
+// watchCompilers returns a function for the JIT compilers' share of the servers' CPU time since this call.
+func watchCompilers(s *system) (percent func() float64) {
+	pids := s.pids()
+	compiling, total := meter.CompilerCPU(pids...), meter.CPU(pids...)
+	return func() float64 { return 100 * (meter.CompilerCPU(pids...) - compiling) / (meter.CPU(pids...) - total) }
+}
+
+// rehearse warms s up with the scenarios that are marked as rehearsed, and repeats them while a JIT compiler is busy.
+// JVMs that share the cores take longer to compile, so the time limit grows with their number.
+func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error {
+	const warm = 5 // percent
+	deadline := clock() + perServer*time.Duration(len(s.servers))
+	for {
+		compiled := watchCompilers(s)
+		for _, sc := range scenarios {
+			if s.kind&sc.kinds == 0 || sc.kinds&needsRehearsal == 0 {
+				continue
+			}
+			_, err := sc.run(s, d/2)
+			if err != nil {
+				return fmt.Errorf("%s: %w", sc.name, err)
+			}
+		}
+		share := compiled()
+		fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-38s %.0f %% of CPU in JIT compilers\n", clock().Seconds(), s.name, "warm-up", share)
+		if share < warm || clock() > deadline {
+			return nil
+		}
+	}
+}
