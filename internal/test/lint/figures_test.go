@@ -48,8 +48,8 @@ func quoteFigures(t *testing.T, page string) string {
 		fmt.Fprintln(&b, find(`(?m)^\| ` + label + `.*`)[0])
 	}
 	silent := find(`\| (paddock [\d.]+): median .* (Apache [\d.]+): median .*\n.*\n` +
-		`\| its host vanishes \| (\S+ s) \| \S+ s \| (\S+ s) `)
-	fmt.Fprintf(&b, "\nWhen the leader's host vanishes, writes pause for %s with %s, and for %s with %s.\n\n",
+		`\| Host unreachable \| (\S+ s) \| \S+ s \| (\S+ s) `)
+	fmt.Fprintf(&b, "\nWhen the leader's host becomes unreachable, writes pause for %s with %s, and for %s with %s.\n\n",
 		silent[3], silent[1], silent[4], silent[2])
 	return b.String()
 }
