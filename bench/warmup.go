@@ -12,9 +12,9 @@ import (
 	"zkbench/internal/meter"
 )
 
-// warmUp gives a JIT compiler its time. In a phase without rehearsed scenarios,
-// each of three workloads runs for 100,000 operations, or for as long as four measured loads.
-// A server with TLS gets handshakes, reads and writes on that port, since its scenarios create nothing.
+// warmUp runs unmeasured load so that a JVM compiles its hot paths. In a phase without rehearsed
+// scenarios, each of three workloads runs for 100,000 operations, or at most four times -d.
+// TLS scenarios create no znodes, so they get handshakes instead of creates and deletes.
 func (c *comparison) warmUp(s *system, p phase) error {
 	if p.kinds()&needsRehearsal != 0 {
 		return rehearse(s, p.scenarios, c.duration, cmp.Or(c.warmup, 60*c.duration))
@@ -41,14 +41,14 @@ func (c *comparison) warmUp(s *system, p phase) error {
 	return nil
 }
 
-// rehearsed marks scenarios for rehearse. They report what is left of a JVM's warm-up.
+// rehearsed includes scenarios in the warm-up, and adds the JIT compilers' CPU share to their metrics.
 func rehearsed(scenarios ...scenario) (all []scenario) {
 	for _, sc := range scenarios {
 		all = append(all, scenario{sc.name, sc.kinds | needsRehearsal, func(s *system, d time.Duration) ([]metric, error) {
-			compiled := watchCompilers(s)
+			jitPercent := watchCompilers(s)
 			metrics, err := sc.run(s, d)
 			if meter.CompilerCPU(s.pids()...) > 0 {
-				metrics = append(metrics, metric{"JIT compilers", "% of CPU", compiled(), false})
+				metrics = append(metrics, metric{"JIT compilers", "% of CPU", jitPercent(), false})
 			}
 			return metrics, err
 		}})
@@ -66,10 +66,10 @@ func watchCompilers(s *system) (percent func() float64) {
 // rehearse warms s up with the scenarios that are marked as rehearsed, and repeats them while a JIT compiler is busy.
 // JVMs that share the cores take longer to compile, so the time limit grows with their number.
 func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error {
-	const warm = 5 // percent
+	const maxJITPercent = 5
 	deadline := clock() + perServer*time.Duration(len(s.servers))
 	for {
-		compiled := watchCompilers(s)
+		jitPercent := watchCompilers(s)
 		for _, sc := range scenarios {
 			if s.kind&sc.kinds == 0 || sc.kinds&needsRehearsal == 0 {
 				continue
@@ -79,9 +79,9 @@ func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error
 				return fmt.Errorf("%s: %w", sc.name, err)
 			}
 		}
-		share := compiled()
+		share := jitPercent()
 		fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-38s %.0f %% of CPU in JIT compilers\n", clock().Seconds(), s.name, "warm-up", share)
-		if share < warm || clock() > deadline {
+		if share < maxJITPercent || clock() > deadline {
 			return nil
 		}
 	}
