@@ -211,7 +211,7 @@ func TestSummary(t *testing.T) {
 	var out strings.Builder
 	r.writeSummary(&out)
 	const want = "| Reads per second, 50 clients | 80,000 | 40,000 | – |\n" +
-		"| CPU time for one of those writes, on all three together | – | – | 140 µs |\n\n"
+		"| CPU time per pipelined write, summed over three servers | – | – | 140 µs |\n\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
