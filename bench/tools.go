@@ -103,6 +103,7 @@ func peakOfCommand(ctx context.Context, status int, words []string) (mib float64
 	if err := cmd.Run(); cmd.ProcessState.ExitCode() != status {
 		return 0, fmt.Errorf("%s: %v, want status %d: %s", strings.Join(words, " "), err, status, stderr.Bytes())
 	}
+	// Linux carries Maxrss across exec, so a small command reports the size of this process.
 	return float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) / 1024, nil
 }
 
