@@ -100,7 +100,7 @@ func explain(err error) error {
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
 	case errors.As(err, new(*subtree.CounterError)):
-		return as(http.StatusConflict, "Refused", "Leave the sequence counters out, which lets numbers repeat.")
+		return as(http.StatusConflict, "Refused", "Leave the sequence counters out, but repeated sequence numbers can lose data.")
 	case errors.As(err, new(*subtree.AnonymousError)):
 		return as(http.StatusConflict, "Refused", "Add any credentials.")
 	}
