@@ -19,6 +19,7 @@ import (
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/probe/control"
+	"paddock/proto"
 )
 
 // restoreFlags are those of paddock restore.
@@ -46,13 +47,15 @@ or the server's user, or pass --auth: digest:USER:PASSWORD, x509: or ip: (the de
 In both cases, stop your applications first.
 
 --path restores one subtree on a running server using ordinary writes: it creates,
-overwrites and deletes znodes. Versions and sequence counters never decrease.
+overwrites and deletes znodes. Versions and sequence counters never decrease. Stop the
+applications that use the subtree first. If it has ephemeral znodes, the command lists their
+sessions. Without -i, it then waits ten seconds if standard error is a terminal, and continues.
 
 ` + momentHelp + `
-The exit status is 1 if the restore fails, and 2 for a usage error.`,
+The exit status is 1 if the restore fails or is canceled, and 2 for a usage error.`,
 		Example: `  paddock restore --from /var/backups/zookeeper --to /etc/zookeeper/zoo.cfg
   paddock restore --from /var/backups/zookeeper --at 90m --admin localhost:8080
-  paddock restore --from /var/backups/zookeeper --at 90m --path /config --server zk1:2181`,
+  paddock restore --from /var/backups/zookeeper --at 90m --path /config -i --server zk1:2181`,
 		Args: r.check,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd.Context()) },
 	}
@@ -127,7 +130,7 @@ func (r *restoreFlags) subtree(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	return r.write(ctx, c, func() (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
+	return r.write(ctx, files, c, func([]proto.SessionID) (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
 }
 
 func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restore, error) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +17,7 @@ import (
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -31,12 +33,16 @@ With --values, it also reverts changed znodes to their previous values, unless t
 changed again after --until or by another session. Without --values, nothing is
 overwritten.
 
+Reverting an application's own changes can make it repeat finished commands. If the changes
+come from several sessions, choose with -i or --session. Otherwise the command lists the
+sessions, waits ten seconds if standard error is a terminal, and reverts them all.
+
 ` + localHelp + `
 
 ` + momentHelp + `
-The exit status is 1 if there is nothing to undo or the command fails, and 2 for a usage error.`,
-		Example: `  paddock undo /config --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181
-  paddock undo /config/db --values --since 0x1f --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
+The exit status is 1 if there is nothing to undo, or the command fails or is canceled, and 2 for a usage error.`,
+		Example: `  paddock undo /config -i --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181
+  paddock undo /config/db -i --values --since 0x1f --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
 	}
 	var w writeFlags
 	var s past.Query
@@ -44,7 +50,7 @@ The exit status is 1 if there is nothing to undo or the command fails, and 2 for
 	w.define(cmd)
 	f.Var(&s.Since, "since", "undo changes since this point in time")
 	f.Var(&s.Until, "until", "undo changes up to this point in time")
-	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b", s.SetSession)
+	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b; separate several with commas", w.setSessions)
 	values := f.Bool("values", false, "also revert changed values")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
@@ -64,14 +70,14 @@ The exit status is 1 if there is nothing to undo or the command fails, and 2 for
 			return err
 		}
 		defer c.Close()
-		if s.Path = args[0]; s.HasSession(0) { // here 0 means any session
-			s.Session = nil
-		}
+		s.Path = args[0]
 		find := undo.Deleted
 		if *values {
 			find = undo.Changed
 		}
-		return w.write(cmd.Context(), c, func() (*undo.Target, error) { return find(cmd.Context(), files, s) })
+		return w.write(cmd.Context(), files, c, func(sessions []proto.SessionID) (*undo.Target, error) {
+			return find(cmd.Context(), files, s, sessions...)
+		})
 	}
 	return cmd
 }
@@ -80,7 +86,9 @@ The exit status is 1 if there is nothing to undo or the command fails, and 2 for
 type writeFlags struct {
 	login        dial.Login
 	options      undo.Options
+	sessions     []proto.SessionID // only for undo; nil is all
 	dryRun, json bool
+	interactive  bool
 	namedSource  bool // --from is not the default
 }
 
@@ -88,12 +96,21 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	connectFlags(cmd, &w.login)
 	f := cmd.Flags()
 	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "only print what would change")
+	f.BoolVarP(&w.interactive, "interactive", "i", false, "show the affected sessions and a summary, and ask before writing")
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise data and ACL versions")
-	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; numbers may then repeat")
+	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; repeated sequence numbers can lose data")
 	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "confirm that clients with this login are stopped, to restore high counters without --auth digest")
 	f.IntVar(&w.options.MaxRaise, "max-raise", subtree.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
 	f.IntVar(&w.options.MaxRequest, "max-request", subtree.MaxRequest, "maximum `BYTES` per transaction; must be below jute.maxbuffer")
+}
+
+func (w *writeFlags) setSessions(list string) (err error) {
+	w.sessions, err = undo.ParseSessions(list)
+	if slices.Equal(w.sessions, []proto.SessionID{0}) { // 0 alone means any session
+		w.sessions = nil
+	}
+	return err
 }
 
 func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
@@ -101,6 +118,8 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	switch f := cmd.Flags(); {
 	case f.Changed("from") != f.Changed("server"): // a default could mix the data of two servers
 		return errors.New("give both --from (the files to read) and --server (the server to write to)")
+	case w.interactive && f.Lookup("from").Value.String() == "-":
+		return errors.New("--interactive and --from - both need standard input: save the archive to a file")
 	case w.options.MaxRaise < 1 || w.options.MaxRequest < 1:
 		return errors.New("--max-raise and --max-request must be positive")
 	}
@@ -137,18 +156,21 @@ func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr erro
 }
 
 // write writes the znodes that read gets from the files.
-func (w *writeFlags) write(ctx context.Context, c *zk.Client, read func() (*undo.Target, error)) error {
-	target, err := read()
+func (w *writeFlags) write(ctx context.Context, files *past.Files, c *zk.Client, read targetReader) error {
+	authors, err := files.Authors(nil)
+	if err != nil {
+		return err
+	}
+	r := review{writeFlags: w, client: c, authors: authors, prompt: terminal.NewPrompter(os.Stdin, os.Stderr)}
+	target, err := r.target(ctx, read)
 	if err != nil {
 		return plainInterrupt(err)
 	}
 	w.options.Progress, w.options.Digests = terminal.NewProgress(os.Stderr), w.login.Digests()
-	plan, err := undo.NewPlan(ctx, c, target, w.options)
+	w.options.Preview = w.dryRun || w.interactive
+	plan, err := r.approvedPlan(ctx, target)
 	if err != nil {
 		return plainInterrupt(err)
-	}
-	for _, text := range plan.Warnings() {
-		printWarning(text)
 	}
 	if !w.dryRun {
 		if err := plan.Apply(ctx); err != nil {
@@ -158,5 +180,5 @@ func (w *writeFlags) write(ctx context.Context, c *zk.Client, read func() (*undo
 	if w.dryRun && !w.json {
 		defer output.UndoScope(os.Stderr, plan, w.login.Servers)
 	}
-	return output.UndoPlan(os.Stdout, plan, w.login.Servers, w.dryRun, w.json)
+	return output.UndoPlan(os.Stdout, target, plan, authors, w.login.Servers, w.dryRun, w.json)
 }

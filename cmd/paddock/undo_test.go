@@ -130,19 +130,21 @@ func TestUndoOnATerminal(t *testing.T) {
 // The commands are only parsed: the default server is not the test's.
 func TestWrongCommandLinesOfUndo(t *testing.T) {
 	for line, want := range map[string]string{
-		"undo /a":                                 "usage",
-		"undo a --since 1m":                       "/",
-		"undo /zookeeper/quota --since 1m":        "belongs to the server",
-		"undo /a --since 1m --from d":             "give both",
-		"undo /a --since 1m --max-request 0":      "positive",
-		"restore --path /a --server h:1":          "give both",
-		"restore --from d --path /a --to e":       "--path is for a subtree",
-		"restore --from d --path= --admin h:1":    "--path is for a subtree",
-		"restore --admin h:1 --kerberos":          "--kerberos is for a subtree",
-		"restore --admin h:1 --timeout 1s":        "--timeout is for a subtree",
-		"restore --from d --to e --tls":           "connects to no server",
-		"restore --from d --to e --auth a:b":      "connects to no server",
-		"restore --from d --admin h:1 --keep-new": "--keep-new is for a subtree",
+		"undo /a":                                   "usage",
+		"undo a --since 1m":                         "/",
+		"undo /zookeeper/quota --since 1m":          "belongs to the server",
+		"undo /a --since 1m --from d":               "give both",
+		"undo /a --since 1m --max-request 0":        "positive",
+		"undo /a --since 1m -i --from - --server h": "both need standard input",
+		"restore --from d --to e -i":                "--interactive is for a subtree",
+		"restore --path /a --server h:1":            "give both",
+		"restore --from d --path /a --to e":         "--path is for a subtree",
+		"restore --from d --path= --admin h:1":      "--path is for a subtree",
+		"restore --admin h:1 --kerberos":            "--kerberos is for a subtree",
+		"restore --admin h:1 --timeout 1s":          "--timeout is for a subtree",
+		"restore --from d --to e --tls":             "connects to no server",
+		"restore --from d --to e --auth a:b":        "connects to no server",
+		"restore --from d --admin h:1 --keep-new":   "--keep-new is for a subtree",
 	} {
 		cmd, args, err := root().Find(strings.Fields(line))
 		must(t, err)

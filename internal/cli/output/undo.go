@@ -8,11 +8,12 @@ import (
 	"fmt"
 	"io"
 
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 )
 
 // UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.
-func UndoPlan(w io.Writer, p *undo.Plan, server string, dryRun, asJSON bool) error {
+func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, server string, dryRun, asJSON bool) error {
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(fields map[string]any, text string) {
 		if asJSON {
@@ -29,18 +30,30 @@ func UndoPlan(w io.Writer, p *undo.Plan, server string, dryRun, asJSON bool) err
 	}
 	s := p.Summary()
 	from, to := p.Moments()
-	text := fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d raised, in %d transaction",
-		s.Created, s.Set, s.ACLsSet, s.Deleted, s.Raised, p.Transactions())
-	if p.Transactions() != 1 {
-		text += "s"
-	}
+	text := UndoSummary(p)
 	if dryRun {
 		text += " (dry run)"
 	}
 	line(map[string]any{"created": s.Created, "set": s.Set, "aclsSet": s.ACLsSet, "deleted": s.Deleted, "raised": s.Raised,
 		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun,
-		"server": server, "from": from.Zxid.String(), "to": to.Zxid.String()}, text)
+		"server": server, "from": from.Zxid.String(), "to": to.Zxid.String(),
+		"notes":          append([]string{}, p.Notes...),
+		"sessions":       undoSessionsJSON(t.Sessions(), authors),
+		"running":        undoSessionsJSON(p.Running(), authors),
+		"lostEphemerals": undoSessionsJSON(t.LostEphemerals(), authors),
+	}, text)
 	return out.Flush()
+}
+
+// UndoSummary counts the changes of a plan.
+func UndoSummary(p *undo.Plan) string {
+	s := p.Summary()
+	text := fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d raised, in %d transaction",
+		s.Created, s.Set, s.ACLsSet, s.Deleted, s.Raised, p.Transactions())
+	if p.Transactions() != 1 {
+		text += "s"
+	}
+	return text
 }
 
 // UndoScope prints the target and the moments of a dry run.

@@ -26,7 +26,7 @@ type drill struct {
 	page    string            // whose cases follow plays
 	inImage bool              // the hosts are containers of a real engine: see image_test.go
 	hosts   []int             // those that the writers use, and that are compared
-	values  map[string]string // for a zxid or a time that the page prints, the one of this run
+	values  map[string]string // for a zxid, session or time that the page prints, the one of this run
 	played  []string          // the headings of the cases
 	writers []*writer
 }
@@ -126,7 +126,10 @@ func (d *drill) play(name, text string) {
 	}
 }
 
-var printedZxid = regexp.MustCompile(`0x[0-9a-f]{9}`)
+var printedZxid = regexp.MustCompile(`0x[0-9a-f]{9}\b`)
+
+// printedAnswer finds what the reader types after a question, as in "Continue? [y/N] y".
+var printedAnswer = regexp.MustCompile(`(?m)\? \[.+\] (.+)$`)
 
 // take takes a step on a host. As a reader would, it takes a zxid for later commands from the output that first shows it.
 func (d *drill) take(host int, st step, mayFail bool) error {
@@ -145,6 +148,13 @@ func (d *drill) take(host int, st step, mayFail bool) error {
 		st.text = fmt.Sprintf("docker compose exec zoo%d %s", host, st.text)
 	case strings.HasPrefix(st.text, "paddock admin ") && !strings.Contains(st.text, "--admin"):
 		st.text += " --admin localhost:8080"
+	}
+	var answers string
+	for _, match := range printedAnswer.FindAllStringSubmatch(st.output, -1) {
+		answers += match[1] + `\n`
+	}
+	if answers != "" {
+		st.text = fmt.Sprintf("printf '%s' | %s", answers, st.text)
 	}
 	st.hosts, st.text, st.output = "", d.onHost(host, st.text), d.onHost(host, st.output)
 	if err := d.shell.take(st, mayFail); err != nil || unknown == "" {

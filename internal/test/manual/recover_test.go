@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
 const (
@@ -102,7 +104,7 @@ const (
 	checkConfig  = cli + "ls /config\n[db]\n" + cli + "get /config/db\nright"
 )
 
-// followWhileWriting is for a case in which the applications keep running.
+// followWhileWriting is for a case in which unaffected applications keep running.
 func (d *drill) followWhileWriting(heading string) {
 	w := d.startWriter()
 	d.follow(heading)
@@ -122,7 +124,14 @@ func deleteZnodes(d *drill, heading string) {
 	d.startHosts()
 	d.do(createConfig)
 	d.write()
+	d.do(cli + "create /config/finished-job\n…\n" + cli + "delete /config/finished-job")
 	d.do(cli + "deleteall /config")
+	deletion := regexp.MustCompile(`op=delete path=/config .*user=.* session=(\w+)`)
+	testutil.Await(d.t, "the deletion and its author in the logs", func() bool {
+		d.do("zk1$ paddock history /config --from /etc/zookeeper/zoo.cfg\n…")
+		return deletion.MatchString(d.shell.output())
+	})
+	d.values["0x100000a3f2c0007"] = deletion.FindStringSubmatch(d.shell.output())[1]
 	d.followWhileWriting(heading)
 	d.do(checkConfig)
 }

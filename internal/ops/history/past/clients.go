@@ -7,10 +7,14 @@ import (
 	"path/filepath"
 
 	"paddock/internal/observe/audit"
+	"paddock/proto"
 )
 
-// readSessions reads the server's own logs of clients, if it has any, and those that the user has named.
-func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
+// Authors looks up who used a session at a transaction.
+type Authors func(session int64, at proto.Zxid) Author
+
+// Authors reads the server's own logs of clients, if it has any, and those that the user has named.
+func (f *Files) Authors(named []string) (Authors, error) {
 	sessions := new(audit.Sessions)
 	own := clientFiles(f.DataDir)
 	if cfg := f.Config; cfg != nil && cfg.Logs.AuditFile.Path != "" {
@@ -37,7 +41,9 @@ func (f *Files) readSessions(named []string) (*audit.Sessions, error) {
 			f.Warnf("%s has no line that names the client of a session", name)
 		}
 	}
-	return sessions, nil
+	return func(id int64, at proto.Zxid) Author {
+		return Author{sessions.Client(id, at), uint64(id) >> 56, sessions.Caller(id, at)}
+	}, nil
 }
 
 func clientFiles(dir string) []string {

@@ -41,7 +41,7 @@ const UnknownAuthors = "the clients of some sessions are unknown"
 // History is like Changes, and names the authors. It reads the server's own logs of clients,
 // and the files or data directories in clientLogs.
 func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each func(Change, Author) error, gap func(Gap) error) error {
-	sessions, err := f.readSessions(clientLogs)
+	authors, err := f.Authors(clientLogs)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 	var incomplete error
 	q.typed = true
 	err = f.Changes(ctx, q, func(c Change) error {
-		a := Author{sessions.Client(c.Session, c.Zxid), uint64(c.Session) >> 56, sessions.Caller(c.Session, c.Zxid)}
+		a := authors(c.Session, c.Zxid)
 		if c.Session != 0 && !a.IsKnown() {
 			unnamed[a.Server] = true
 		}

@@ -49,13 +49,13 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 	if err := p.Identify(ctx); err != nil {
 		return err
 	}
-	refuse := func(which, flag string) error {
+	refuse := func(which, alternative string) error {
 		return fmt.Errorf("%s must refuse other clients' creates while its sequence counter rises, which needs a login%s: %s", w.Path, which,
-			p.advise("add --auth digest:USER:PASSWORD with any new name, or "+flag, "add credentials of the scheme digest, with any new name"))
+			p.advise("add --auth digest:USER:PASSWORD with any new name"+alternative, "add credentials of the scheme digest, with any new name"))
 	}
 	switch {
 	case !p.Rights.LoggedIn():
-		return refuse("", "--no-counters")
+		return refuse("", "")
 	case len(p.opt.Digests) > 0:
 		longest := slices.MaxFunc(acl.DigestHashes(p.key()), func(a, b string) int { return len(a) - len(b) }) // see addKey
 		key := zk.ACL{Perms: zk.PermAll, Scheme: "digest", ID: keyUser + longest}
@@ -64,7 +64,7 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 	case p.opt.ClientsStopped || !p.othersMayCreate(w.ACL):
 		w.BeginWith(noCreate(w.ACL), zk.PermAll)
 	default:
-		return refuse(" that they do not share", "--clients-stopped")
+		return refuse(" that they do not share", ", or --clients-stopped")
 	}
 	return nil
 }

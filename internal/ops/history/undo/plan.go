@@ -31,6 +31,7 @@ type Options struct {
 	NoFlags    bool              // the caller has no command line, so errors must not tell it to add a flag
 	Old        bool              // as in subtree.Rights
 	Merge      bool              // take a change out of a value that was changed again; needs a preview
+	Preview    bool              // also note a high cost, and ACLs that may refuse the writes
 
 	// One of these guards a high counter against clients that share the session's login.
 	Digests        []string // "user:password" of the session's logins
@@ -40,10 +41,13 @@ type Options struct {
 // A Plan is the writes that bring a server to a Target.
 type Plan struct {
 	subtree.Plan
+	Notes []string // what else to know before applying the plan
+
 	opt      Options
 	target   *Target
 	jobs     []*job              // parents first
 	warnings map[string][]string // the paths for each text
+	running  tallies             // see Running
 }
 
 // A job is a wanted znode, and the write that brings it about.
@@ -71,14 +75,17 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 		return nil, errors.New("the files have full paths: name the server without a chroot")
 	}
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
-	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}}
+	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}, running: tallies{}}
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests, Old: opt.Old},
 		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
-	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.findNew, p.Schedule} {
+	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.survey} {
 		if err := step(ctx); err != nil {
 			return nil, p.withRemedy(err)
 		}
+	}
+	if err := p.schedule(ctx); err != nil {
+		return nil, err
 	}
 	if err := p.checkEdits(); err != nil {
 		return nil, err
@@ -87,6 +94,10 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 }
 
 func (p *Plan) warn(text, path string) { p.warnings[text] = append(p.warnings[text], path) }
+
+func (p *Plan) notef(format string, args ...any) {
+	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
+}
 
 // Moments returns the first and the last change that the plan undoes, or twice the moment that it restores.
 func (p *Plan) Moments() (from, to past.Point) { return p.target.from, p.target.to }
@@ -182,10 +193,6 @@ func (p *Plan) compare(context.Context) error {
 			(j.Create && parent.have.Stat.Pzxid > known || !j.parentOnly && j.have.Stat.Czxid > known) {
 			p.warn(warnUnknown, j.path)
 		}
-		if most := max(j.Sets, j.ACLSets, j.Behind); most > p.opt.MaxRaise {
-			return fmt.Errorf("%s needs %d writes to reach its version and %d to reach its sequence counter: "+
-				"%s --max-raise %d, --no-versions or --no-counters", j.path, max(j.Sets, j.ACLSets), j.Behind, p.advise("use", "run paddock undo with"), most)
-		}
 	}
 	return nil
 }
@@ -226,39 +233,4 @@ func (p *Plan) raise(j *job, data, list bool) {
 	if !p.opt.NoCounters {
 		j.Behind = max(0, int(j.counter)-int(subtree.Counter(st)))
 	}
-}
-
-// findNew plans to delete the znodes that the target lacks. Ephemeral znodes stay, and so do their parents.
-func (p *Plan) findNew(ctx context.Context) error {
-	if !p.target.overwrite || p.opt.KeepNew {
-		return nil
-	}
-	p.opt.Progress.Start("listing", 0, "znodes")
-	var found []*subtree.Node
-	err := subtree.Walk(ctx, p.Client, p.target.root, subtree.Reading{}, func(n *subtree.Node) error {
-		p.opt.Progress.Add(1)
-		if reserved(n.Path) {
-			n.Children = nil
-			return nil
-		}
-		if p.target.znodes[n.Path] == nil {
-			found = append(found, n)
-		}
-		if n.Denied != nil {
-			return n.Denied
-		}
-		return p.target.memory.Check()
-	})
-	if err != nil && !errors.Is(err, zk.ErrNoNode) {
-		return err
-	}
-	stays := map[string]bool{}
-	for _, n := range slices.Backward(found) {
-		if n.Stat.EphemeralOwner != 0 || stays[n.Path] {
-			stays[path.Dir(n.Path)] = true
-		} else {
-			p.Writes = append(p.Writes, &subtree.Write{Path: n.Path, Seen: n.Versions(), Delete: true})
-		}
-	}
-	return nil
 }

@@ -23,12 +23,12 @@ type znode struct {
 	data              []byte
 	acl               []zk.ACL
 	czxid             proto.Zxid
-	owner             int64 // marks a container or a TTL
+	owner             int64 // a session, or the mark of a container or a TTL
 	version, aversion int32
 	counter           int32 // children ever created, which is the next sequence number
 }
 
-// A replay follows a subtree and its ancestors through the logs. It leaves out ephemeral znodes.
+// A replay follows a subtree and its ancestors through the logs. It keeps ephemeral znodes apart.
 type replay struct {
 	files   *past.Files
 	root    string
@@ -37,6 +37,9 @@ type replay struct {
 	began   past.Point
 	known   proto.Zxid // of the last change before any gap
 	gap     *past.Gap  // the first
+
+	ephemerals map[string]*znode // without their data
+	lost       tallies           // by owner, the ephemeral znodes that another session deleted
 }
 
 // CheckPath returns an error unless root is a path that clients own.
@@ -50,7 +53,7 @@ func CheckPath(root string) error {
 func reserved(at string) bool { return tree.Contains(proto.ZookeeperPath, at) }
 
 func newReplay(files *past.Files, root string) *replay {
-	return &replay{files: files, root: root, deleted: map[string]int32{}}
+	return &replay{files: files, root: root, deleted: map[string]int32{}, lost: tallies{}}
 }
 
 // begin loads the state at m. Of an earlier run it keeps the counters.
@@ -66,22 +69,23 @@ func (r *replay) begin(ctx context.Context, m past.Moment) error {
 	v := state.Tree.View(0)
 	defer v.Close()
 	r.znodes, r.began, r.known, r.gap = map[string]*znode{}, state.Point, state.Zxid, nil
+	r.ephemerals = map[string]*znode{}
 	r.load(v, v.Find("/"), "/", nil)
 	return r.files.Memory.Err()
 }
 
-func (r *replay) follows(at string, owner int64) bool {
+func (r *replay) follows(at string) bool {
 	related := tree.Contains(r.root, at) || tree.Contains(at, r.root)
-	return related && !reserved(at) && !proto.IsEphemeral(owner) && path.Base(at) != subtree.ScratchName
+	return related && !reserved(at) && path.Base(at) != subtree.ScratchName
 }
 
 func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {
 	st := v.Persisted(ref)
-	if !r.follows(at, st.EphemeralOwner) || r.files.Memory.Check() != nil {
+	if !r.follows(at) || r.files.Memory.Check() != nil {
 		return
 	}
 	z := &znode{at, parent, bytes.Clone(v.Data(ref)), v.ACL(ref), st.Czxid, st.EphemeralOwner, st.Version, st.Aversion, st.Cversion}
-	r.znodes[at] = z
+	r.add(z)
 	v.Children(ref, func(child tree.Ref) { r.load(v, child, v.Path(child), z) })
 }
 
@@ -92,11 +96,15 @@ func (r *replay) run(ctx context.Context, visit func(past.Change, *znode)) error
 		if r.gap == nil {
 			r.known = c.Zxid
 		}
-		z := r.znodes[c.Path]
+		z, ephemeral := r.znodes[c.Path], r.ephemerals[c.Path]
 		visit(c, z)
 		switch {
 		case c.Op == change.Create:
 			r.create(c)
+		case ephemeral != nil && c.Op == change.SetACL:
+			ephemeral.acl = slices.Clone(c.ACL)
+		case ephemeral != nil && c.Op == change.Delete:
+			delete(r.ephemerals, c.Path)
 		case z == nil:
 		case c.Op == change.SetData:
 			z.data, z.version = bytes.Clone(c.Data), c.Version
@@ -121,8 +129,26 @@ func (r *replay) create(c past.Change) {
 		return
 	}
 	parent.counter = max(parent.counter, parent.counter+1) // it stops at the largest int32
-	if r.follows(c.Path, c.Owner) {
-		r.znodes[c.Path] = &znode{path: c.Path, parent: parent, data: bytes.Clone(c.Data), acl: slices.Clone(c.ACL),
-			czxid: c.Zxid, owner: c.Owner}
+	if r.follows(c.Path) {
+		r.add(&znode{path: c.Path, parent: parent, data: bytes.Clone(c.Data), acl: slices.Clone(c.ACL),
+			czxid: c.Zxid, owner: c.Owner})
+	}
+}
+
+func (r *replay) add(z *znode) {
+	if proto.IsEphemeral(z.owner) {
+		z.data = nil
+		r.ephemerals[z.path] = z
+	} else {
+		delete(r.ephemerals, z.path) // a gap may have hidden its deletion
+		r.znodes[z.path] = z
+	}
+}
+
+// noteLost records c if it deletes another session's ephemeral znode. After a gap the owners are uncertain.
+func (r *replay) noteLost(c past.Change) {
+	z := r.ephemerals[c.Path]
+	if z != nil && c.Op == change.Delete && c.Session != z.owner && r.gap == nil && tree.Contains(r.root, c.Path) {
+		r.lost.touch(z.owner, z, c.Point).ephemeral++
 	}
 }

@@ -32,6 +32,17 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 			delete(t.znodes, at)
 		}
 	}
+	hidden := func(key sessionPath, n *tally) bool {
+		for z := n.parent; z != nil && tree.Contains(t.root, z.path); z = z.parent {
+			if !allow(z.path, z.acl) {
+				return true
+			}
+		}
+		return !allow(key.path, n.acl)
+	}
+	t.pruneChanges()
+	maps.DeleteFunc(t.changes, hidden)
+	maps.DeleteFunc(t.lost, hidden)
 	if len(t.znodes) == 0 {
 		return dropped, ErrNothingDeleted
 	}
@@ -49,13 +60,14 @@ func (w *wanted) acls() [][]zk.ACL {
 
 // Below makes t fit a session with a chroot, which must contain its root.
 func (t *Target) Below(chroot string) {
-	rel := func(at string) string { return cmp.Or(strings.TrimPrefix(at, chroot), "/") }
 	all := t.znodes
-	t.chroot, t.root, t.znodes = chroot, rel(t.root), map[string]*wanted{}
+	t.chroot, t.root, t.znodes = chroot, relative(chroot, t.root), map[string]*wanted{}
 	for at, z := range all {
 		if tree.Contains(chroot, at) {
-			z.path = rel(at)
+			z.path = relative(chroot, at)
 			t.znodes[z.path] = z
 		}
 	}
 }
+
+func relative(chroot, at string) string { return cmp.Or(strings.TrimPrefix(at, chroot), "/") }

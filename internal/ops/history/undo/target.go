@@ -32,6 +32,8 @@ type Target struct {
 	known     proto.Zxid // the files have every change up to this one
 	from, to  past.Point // see Plan.Moments
 	warnings  []string
+	changes   tallies // that the target reverts
+	lost      tallies // see replay.lost
 	memory    *memlimit.Guard
 }
 
@@ -52,13 +54,14 @@ var ErrNothingChanged = fmt.Errorf("%w or changed its value", ErrNothingDeleted)
 
 // Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
 // It passes over the parts of the range that the files lack. The plan warns of them.
-func Deleted(ctx context.Context, files *past.Files, q past.Query) (*Target, error) {
-	return newSearch(files, q).target(ctx)
+// Any sessions narrow q further. With ErrNothingDeleted it returns an empty Target, for [Target.LostEphemerals].
+func Deleted(ctx context.Context, files *past.Files, q past.Query, sessions ...proto.SessionID) (*Target, error) {
+	return newSearch(files, q, sessions).target(ctx)
 }
 
 // Changed is like Deleted, and also returns the values that clients replaced. See edit.
-func Changed(ctx context.Context, files *past.Files, q past.Query) (*Target, error) {
-	s := newSearch(files, q)
+func Changed(ctx context.Context, files *past.Files, q past.Query, sessions ...proto.SessionID) (*Target, error) {
+	s := newSearch(files, q, sessions)
 	s.edits, s.nothing = edits{}, ErrNothingChanged
 	return s.target(ctx)
 }
@@ -67,6 +70,8 @@ func Changed(ctx context.Context, files *past.Files, q past.Query) (*Target, err
 type search struct {
 	*replay
 	past.Query
+	sessions    []proto.SessionID // empty for all
+	changes     tallies
 	found       map[string]*znode // the deleted ones
 	edits       edits             // nil for Deleted
 	first, last past.Point        // of the changes
@@ -74,8 +79,13 @@ type search struct {
 	nothing     error
 }
 
-func newSearch(files *past.Files, q past.Query) *search {
-	return &search{replay: newReplay(files, q.Path), Query: q, found: map[string]*znode{}, nothing: ErrNothingDeleted}
+func newSearch(files *past.Files, q past.Query, sessions []proto.SessionID) *search {
+	return &search{replay: newReplay(files, q.Path), Query: q, sessions: sessions,
+		changes: tallies{}, found: map[string]*znode{}, nothing: ErrNothingDeleted}
+}
+
+func (s *search) selects(id int64) bool {
+	return s.HasSession(id) && (len(s.sessions) == 0 || slices.Contains(s.sessions, proto.SessionID(id)))
 }
 
 func (s *search) target(ctx context.Context) (*Target, error) {
@@ -91,10 +101,12 @@ func (s *search) target(ctx context.Context) (*Target, error) {
 		return nil, err
 	}
 	if len(t.znodes) == 0 {
-		return nil, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)%s",
+		return t, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)%s",
 			s.nothing, s.Path, s.Since, cmp.Or(s.Until.String(), "the end of the files"), strings.Join(append([]string{""}, s.warnings...), "; "))
 	}
 	t.from, t.to, t.warnings = s.first, s.last, s.warnings
+	t.changes = s.changes
+	t.pruneChanges()
 	t.takeCounters(s.replay)
 	return t, nil
 }
@@ -115,12 +127,22 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 		if s.Until.Incomparable(c.Point.Time) {
 			inRange, ambiguous = byEnd(c.Point)
 		}
-		selected := c.Txn != proto.OpDeleteContainer && inRange && s.HasSession(c.Session)
+		if inRange {
+			s.noteLost(c)
+		}
+		selected := c.Txn != proto.OpDeleteContainer && inRange && s.selects(c.Session)
 		deleted := selected && z != nil && c.Op == change.Delete
 		if deleted {
 			s.found[z.path] = z
+			s.changes.touch(c.Session, z, c.Point).deleted++
 		}
 		edited := s.edits != nil && tree.Contains(s.Path, c.Path) && s.edits.note(c, z, selected)
+		if edited && c.Op != change.Delete {
+			if z == nil { // a create can continue an edit
+				z = &znode{path: c.Path, acl: slices.Clone(c.ACL)}
+			}
+			s.changes.touch(c.Session, z, c.Point).set++
+		}
 		if deleted || edited {
 			s.first, s.last = cmp.Or(s.first, c.Point), c.Point
 		}
@@ -178,7 +200,7 @@ func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Ta
 	}
 	t.overwrite, t.from, t.to = true, r.began, r.began
 	// Later logs only add to the counters. If they are damaged, the plan warns of that.
-	if err := r.run(ctx, func(past.Change, *znode) {}); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
+	if err := r.run(ctx, func(c past.Change, _ *znode) { r.noteLost(c) }); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
 		return nil, err
 	}
 	t.takeCounters(r)
@@ -187,7 +209,7 @@ func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Ta
 
 // newTarget copies the znodes that are at or below the root, and adds their parents.
 func (r *replay) newTarget(znodes map[string]*znode) (*Target, error) {
-	t := &Target{root: r.root, znodes: map[string]*wanted{}, memory: &r.files.Memory}
+	t := &Target{root: r.root, znodes: map[string]*wanted{}, lost: r.lost, memory: &r.files.Memory}
 	for _, path := range slices.Sorted(maps.Keys(znodes)) { // parents come first
 		if z := znodes[path]; tree.Contains(r.root, path) && t.memory.Check() == nil {
 			t.znodes[path] = &wanted{znode: *z}
@@ -197,6 +219,13 @@ func (r *replay) newTarget(znodes map[string]*znode) (*Target, error) {
 		}
 	}
 	return t, t.memory.Err()
+}
+
+// pruneChanges forgets the changes of znodes that t does not restore.
+func (t *Target) pruneChanges() {
+	maps.DeleteFunc(t.changes, func(key sessionPath, _ *tally) bool {
+		return t.znodes[key.path] == nil || t.znodes[key.path].parentOnly
+	})
 }
 
 // takeCounters adds what a finished replay knows of the time after the znodes' state.

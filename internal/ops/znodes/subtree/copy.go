@@ -216,7 +216,7 @@ func (p *Copy) write(ctx context.Context, s *step, children int) (w *Write, lost
 		if w.Create {
 			err = p.plan.widen(ctx, w)
 		} else {
-			err = p.plan.admits(ctx, w, s.HasACL)
+			err = p.plan.Admits(ctx, w.Path, s.HasACL, zk.PermCreate|zk.PermDelete)
 		}
 		if !errors.As(err, new(*AnonymousError)) && err != errOldServer {
 			return w, 0, err

@@ -100,18 +100,18 @@ func (e *AnonymousError) Error() string {
 // widen adds the session's credentials to the ACL of a new znode that might refuse the plan's
 // writes. An address will not do: other programs share it.
 func (p *Plan) widen(ctx context.Context, w *Write) error {
-	if w.interimBytes = aclSize(w.Interim); !w.Create || p.Rights.Allow(w.ACL, w.needs()) {
+	if w.interimBytes = aclSize(w.Interim); !w.Create || p.Rights.Allow(w.ACL, w.Needs()) {
 		return nil
 	}
 	switch err := p.Identify(ctx); {
-	case err != nil || p.Rights.Allow(w.ACL, w.needs()):
+	case err != nil || p.Rights.Allow(w.ACL, w.Needs()):
 		return err
 	case !p.Rights.LoggedIn():
 		return &AnonymousError{w.Path}
 	case p.Resumable: // the next plan must read the znode, and may need any write
 		w.BeginWith(w.ACL, zk.PermAll)
 	default:
-		w.BeginWith(w.ACL, w.needs()|zk.PermAdmin)
+		w.BeginWith(w.ACL, w.Needs()|zk.PermAdmin)
 	}
 	return nil
 }
@@ -122,8 +122,8 @@ func (w *Write) BeginWith(list []zk.ACL, perms int32) {
 	w.widened, w.ACLSets, w.interimBytes = true, max(w.ACLSets, 1), aclSize(w.Interim)
 }
 
-// needs returns the permissions that the plan needs on a new znode.
-func (w *Write) needs() (perms int32) {
+// Needs returns the permissions that the plan needs on the znode.
+func (w *Write) Needs() (perms int32) {
 	if w.Sets > 0 {
 		perms |= zk.PermWrite
 	}
@@ -139,10 +139,9 @@ func (w *Write) needs() (perms int32) {
 	return perms
 }
 
-// admits returns an *AnonymousError unless list, the ACL of an existing znode, lets the session raise its
-// counter. An entry with the session's name counts, since the server may hide the hash.
-func (p *Plan) admits(ctx context.Context, w *Write, list []zk.ACL) error {
-	perms := int32(zk.PermCreate | zk.PermDelete)
+// Admits returns an *AnonymousError unless list, the ACL of an existing znode, gives the session perms.
+// An entry with the session's name counts, since the server may hide the hash.
+func (p *Plan) Admits(ctx context.Context, path string, list []zk.ACL, perms int32) error {
 	if p.Rights.Allow(list, perms) {
 		return nil
 	}
@@ -155,7 +154,7 @@ func (p *Plan) admits(ctx context.Context, w *Write, list []zk.ACL) error {
 		}
 	}
 	if !p.Rights.Allow(list, perms) {
-		return &AnonymousError{w.Path}
+		return &AnonymousError{path}
 	}
 	return nil
 }

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paddock/internal/test/servertest"
+	"paddock/zk"
+)
+
+// An accident is a server on which an application has deleted /app/job, and an operator
+// /app/data and the application's ephemeral /app/lock. The application still owns /app/live.
+type accident struct {
+	*testing.T
+	server        *servertest.Server
+	app, operator *zk.Client
+	expand        func(string) string // replaces APP, OPERATOR and BEFORE
+}
+
+func newAccident(t *testing.T) *accident {
+	a := &accident{T: t, server: servertest.Start(t, servertest.Options{})}
+	a.app, a.operator = a.connect(), a.connect()
+	a.create(0, "/app", "/app/job", "/app/data")
+	a.create(zk.Ephemeral, "/app/lock", "/app/live")
+	a.expand = strings.NewReplacer("APP", a.app.SessionID().String(), "OPERATOR", a.operator.SessionID().String(),
+		"BEFORE", a.app.LastZxid().String()).Replace
+	must(t, a.app.Delete(t.Context(), "/app/job", -1))
+	must(t, a.operator.Delete(t.Context(), "/app/data", -1))
+	must(t, a.operator.Delete(t.Context(), "/app/lock", -1))
+	return a
+}
+
+func (a *accident) connect() *zk.Client {
+	c, err := zk.Connect(a.Context(), a.server.Addr())
+	must(a, err)
+	a.Cleanup(func() { c.Close() })
+	return c
+}
+
+func (a *accident) create(flags zk.CreateFlags, paths ...string) {
+	for _, path := range paths {
+		_, err := a.app.Create(a.Context(), path, nil, zk.OpenACL, flags)
+		must(a, err)
+	}
+}
+
+func (a *accident) command(line string) *exec.Cmd {
+	return paddock(append(strings.Fields(a.expand(line)), "--from", a.server.DataDir, "--server", a.server.Addr())...)
+}
+
+func (a *accident) expect(status, wantStatus int, wantChildren string) {
+	a.Helper()
+	names, err := a.operator.Children(a.Context(), "/app")
+	must(a, err)
+	slices.Sort(names)
+	if got := strings.Join(names, " "); status != wantStatus || got != wantChildren {
+		a.Errorf("status %d and children %q, want %d and %q", status, got, wantStatus, wantChildren)
+	}
+}
+
+const (
+	undoApp    = "undo /app --since 1h"
+	restoreApp = "restore --path /app --at BEFORE"
+)
+
+func TestReviewWithoutATerminal(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		line, input      string
+		status           int
+		children, stderr string
+	}{
+		"no flag":         {undoApp, "n\n", 0, "data job live", "session=OPERATOR deleted=1"},
+		"a list":          {undoApp + " --session 0x1,OPERATOR", "", 0, "data live", "restart:\n  session=APP ephemeral=1"},
+		"a bad list":      {undoApp + " --session OPERATOR,", "", 2, "live", "no session id"},
+		"only ephemerals": {"undo /app/lock --since 1h", "", 1, "live", "may need a restart"},
+		"one chosen":      {undoApp + " -i", "OPERATOR\ny\n", 0, "data live", "1 created"},
+		"two chosen":      {undoApp + " -i", "OPERATOR, APP\r\nYES", 0, "data job live", "2 created"},
+		"all chosen":      {undoApp + " -i", "all\ny\n", 0, "data job live", "2 created"},
+		"chosen by flag":  {undoApp + " -i --session APP", "y\n", 0, "job live", "session=APP deleted=1"},
+		"a dry run":       {undoApp + " -i -n", "all\n", 0, "live", "2 sessions"},
+		"no answer":       {undoApp + " -i", "", 1, "live", "no answer"},
+		"an empty choice": {undoApp + " -i", "\ny\n", 1, "live", "nothing was written"},
+		"a wrong choice":  {undoApp + " -i", "0\ny\n", 1, "live", "made none of these"},
+		"no consent":      {undoApp + " -i", "all\n\n", 1, "live", "nothing was written"},
+		"a rollback":      {restoreApp + " --keep-new", "", 0, "data job live", "first:\n  session=APP ephemeral=1"},
+		"no rollback":     {restoreApp + " -i", "", 1, "live", "may need a restart"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAccident(t)
+			var stdout, stderr strings.Builder
+			cmd := a.command(c.line)
+			cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(a.expand(c.input)), &stdout, &stderr
+			cmd.Run()
+			a.expect(cmd.ProcessState.ExitCode(), c.status, c.children)
+			if got := stderr.String(); !strings.Contains(got, a.expand(c.stderr)) || strings.Contains(got, "Ctrl-C") {
+				t.Errorf("standard error is\n%swant %q and no wait", got, c.stderr)
+			}
+			if strings.Contains(stdout.String(), "session") {
+				t.Errorf("standard output is\n%s", &stdout)
+			}
+		})
+	}
+}
+
+func TestReviewOnATerminal(t *testing.T) {
+	t.Parallel()
+	a := newAccident(t)
+	for line, text := range map[string]string{undoApp: "Ctrl-C", restoreApp: "Ctrl-C", undoApp + " -i": "which sessions?"} {
+		cmd := a.command(line)
+		_, err := cmd.StdinPipe() // stays open without an answer
+		must(t, err)
+		p, _ := showingProgress(t, cmd, text)
+		a.expect(p.Stop(t, os.Interrupt), 1, "live")
+	}
+	p, _ := showingProgress(t, a.command(undoApp+" -n"), "Nothing was written")
+	a.expect(p.Wait(t), 0, "live")
+	p, _ = showingProgress(t, a.command(undoApp+" --session OPERATOR"), "writing")
+	a.expect(p.Wait(t), 0, "data live")
+	p, _ = showingProgress(t, afterShell("export "+noCancelVariable+"=1", a.command(undoApp)), "Ctrl-C")
+	a.expect(p.Wait(t), 0, "data job live")
+}
+
+func TestReviewWaitsTenSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		must(t, waitForCancel(t.Context()))
+		if waited := time.Since(start); waited != 10*time.Second {
+			t.Errorf("waited %s", waited)
+		}
+	})
+}
+
+func TestReviewAsksAgainBeforeDeletingMore(t *testing.T) {
+	t.Parallel()
+	a := newAccident(t)
+	cmd := a.command(restoreApp + " -i")
+	keyboard, err := cmd.StdinPipe()
+	must(t, err)
+	p, screen := showingProgress(t, cmd, "Continue?")
+	a.create(0, "/app/new")
+	fmt.Fprintln(keyboard, "y")
+	screen.Await(t, "more znodes would now be deleted")
+	_, err = a.app.Set(t.Context(), "/app/new", nil, 0) // would stop a stale plan
+	must(t, err)
+	fmt.Fprintln(keyboard, "y")
+	a.expect(p.Wait(t), 0, "data job live")
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package output
+
+import (
+	"fmt"
+	"io"
+
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/undo"
+)
+
+// maxUndoSessions keeps a list and the question below it on one screen.
+const maxUndoSessions = 10
+
+// UndoSessions prints the first sessions of a list, on two lines each.
+func UndoSessions(w io.Writer, list []undo.Session, authors past.Authors) {
+	for _, s := range list[:min(len(list), maxUndoSessions)] {
+		fmt.Fprint(w, "  ")
+		out := NewRecords(w, false)
+		out.print(undoSessionFields(s, authors)...)
+		out.Flush()
+		if s.Ephemeral > 0 {
+			fmt.Fprintf(w, "    %s\n", s.Where())
+		} else {
+			fmt.Fprintf(w, "    %s to %s  %s\n", past.Stamp(s.First.Time.UnixMilli()), past.Stamp(s.Last.Time.UnixMilli()), s.Where())
+		}
+	}
+	if more := len(list) - maxUndoSessions; more > 0 {
+		fmt.Fprintf(w, "  and %d more (narrow the selection, or list all with --dry-run --json)\n", more)
+	}
+}
+
+func undoSessionFields(s undo.Session, authors past.Authors) []any {
+	by := authors(int64(s.ID), s.Last.Zxid)
+	fields := []any{"session", s.ID.String()}
+	for _, f := range [][2]any{{"deleted", s.Deleted}, {"set", s.Set}, {"ephemeral", s.Ephemeral}, {"user", by.User}, {"address", by.Address}} {
+		if f[1] != 0 && f[1] != "" {
+			fields = append(fields, f[0], f[1])
+		}
+	}
+	return fields
+}
+
+func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]any {
+	objects := []map[string]any{}
+	for _, s := range list {
+		by := authors(int64(s.ID), s.Last.Zxid)
+		objects = append(objects, map[string]any{
+			"session": s.ID.String(), "user": by.User, "address": by.Address,
+			"deletions": s.Deleted, "valueChanges": s.Set, "ephemerals": s.Ephemeral,
+			"first": past.Stamp(s.First.Time.UnixMilli()), "last": past.Stamp(s.Last.Time.UnixMilli()),
+			"paths": s.Paths, "morePaths": s.MorePaths,
+		})
+	}
+	return objects
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"paddock/internal/data/session"
+	"paddock/internal/ops/history/past"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+// maxPaths limits the paths that describe a session.
+const maxPaths = 3
+
+// A Session summarizes either the changes that a session made, or the ephemeral znodes that it owns.
+type Session struct {
+	ID                      proto.SessionID
+	Deleted, Set, Ephemeral int
+	First, Last             past.Point
+	Paths                   []string // the topmost ones, nearest to the root first
+	MorePaths               int      // topmost paths beyond maxPaths
+}
+
+// ParseSessions parses a comma-separated list of session IDs.
+func ParseSessions(list string) (ids []proto.SessionID, err error) {
+	for text := range strings.SplitSeq(list, ",") {
+		id, err := session.ParseID(strings.TrimSpace(text))
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+// Sessions returns the sessions whose changes t reverts, with the most deletions first.
+func (t *Target) Sessions() []Session { return t.changes.sessions(t.chroot) }
+
+// LostEphemerals returns the owners of the ephemeral znodes that other sessions deleted in t's time range.
+func (t *Target) LostEphemerals() []Session { return t.lost.sessions(t.chroot) }
+
+// RestartAdvice introduces the result of [Target.LostEphemerals].
+const RestartAdvice = "ephemeral znodes were deleted by other sessions and cannot be restored, so their owners may need a restart"
+
+// Running returns the sessions that own ephemeral znodes in the subtree that p rolls back.
+func (p *Plan) Running() []Session { return p.running.sessions("") }
+
+// Where describes the paths of s.
+func (s Session) Where() string {
+	text := strings.Join(s.Paths, ", ")
+	if s.MorePaths > 0 {
+		text += fmt.Sprintf(" and %d more", s.MorePaths)
+	}
+	return text
+}
+
+// tallies counts by path as well as by session, so that Restrict can drop what a user may not read.
+type tallies map[sessionPath]*tally
+
+type sessionPath struct {
+	session int64
+	path    string
+}
+
+type tally struct {
+	deleted, set, ephemeral int
+	first, last             past.Point
+	acl                     []zk.ACL // at the last point
+	parent                  *znode
+}
+
+// touch returns the tally of a session for z, extended to the given point.
+func (all tallies) touch(id int64, z *znode, at past.Point) *tally {
+	key := sessionPath{id, z.path}
+	if all[key] == nil {
+		all[key] = &tally{first: at}
+	}
+	t := all[key]
+	t.last, t.acl, t.parent = at, z.acl, z.parent
+	return t
+}
+
+func (all tallies) sessions(chroot string) []Session {
+	byID := map[int64]Session{}
+	for key, t := range all {
+		s, seen := byID[key.session]
+		s.ID = proto.SessionID(key.session)
+		s.Deleted += t.deleted
+		s.Set += t.set
+		s.Ephemeral += t.ephemeral
+		if !seen || t.first.Zxid < s.First.Zxid {
+			s.First = t.first
+		}
+		if t.last.Zxid > s.Last.Zxid {
+			s.Last = t.last
+		}
+		if all.isTopmost(key) {
+			s.Paths = append(s.Paths, relative(chroot, key.path))
+		}
+		byID[key.session] = s
+	}
+	list := slices.SortedFunc(maps.Values(byID), func(a, b Session) int {
+		return cmp.Or(b.Deleted-a.Deleted, b.Set-a.Set, b.Ephemeral-a.Ephemeral, cmp.Compare(a.ID, b.ID))
+	})
+	for i, s := range list {
+		slices.SortFunc(s.Paths, func(a, b string) int {
+			return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b))
+		})
+		n := min(len(s.Paths), maxPaths)
+		list[i].Paths, list[i].MorePaths = s.Paths[:n], len(s.Paths)-n
+	}
+	return list
+}
+
+func (all tallies) isTopmost(key sessionPath) bool {
+	for key.path != "/" {
+		key.path = path.Dir(key.path)
+		if all[key] != nil {
+			return false
+		}
+	}
+	return true
+}
