@@ -105,6 +105,27 @@ it('finds a word in the middle of a Chinese sentence', async () => {
   await page.locator('mark', { hasText: word }).first().waitFor();
 });
 
+for (const [query, section] of Object.entries({
+  集群搭建: 'zh-CN.html#搭建伪集群',
+  集群部署: 'zh-CN.html#部署三节点集群',
+  数据迁移: 'zh-CN.html#从-apache-zookeeper-迁移',
+  ZooKeeper迁移: 'zh-CN.html#从-apache-zookeeper-迁移',
+  '启动失败？': 'zh-CN.html#启动失败',
+  选举机制: 'zh-CN.html#leader-选举机制',
+  分布式锁: 'zh-CN.html#分布式锁',
+  'which node is leader': 'monitoring.html#check-if',
+  'check if running': 'monitoring.html#check-if',
+  'how leader election works': 'ensembles.html#how-leader-election-works',
+})) {
+  it(`ranks the answer to "${query}" in the first three results`, async () => {
+    await open('index.html');
+    await search(query);
+    const links = await results.locator('a').evaluateAll((all) => all.map((a) => a.getAttribute('href') ?? ''));
+    const top = links.slice(0, 3).map((link) => decodeURI(link.replace(/\?[^#]*/, '')));
+    assert.ok(top.some((link) => link.includes(section)), top.join(' '));
+  });
+}
+
 it('fits the pictures and the widest tables into a narrow screen', async () => {
   await page.setViewportSize(narrow);
   for (const name of [join('docs', 'reference', 'configuration.html'), ...pages.filter((each) => read(each).includes('<img '))]) {

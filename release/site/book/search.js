@@ -73,6 +73,15 @@
   const userPagesFirst = (results) => results.sort((a, b) => Number(isInternal(a)) - Number(isInternal(b)));
 
   /**
+   * Splits a query into words. Chinese is typed without spaces.
+   * @param {string} query
+   */
+  function segment(query) {
+    const parts = [...new Intl.Segmenter('zh', { granularity: 'word' }).segment(query)];
+    return parts.filter((part) => part.isWordLike).map((part) => part.segment);
+  }
+
+  /**
    * Returns the text around the first term. mdBook highlights only what spaces set apart.
    * @param {string} body
    * @param {string[]} terms
@@ -89,11 +98,13 @@
    */
   prototype.search = function (query) {
     if (!/\p{Script=Han}/u.test(query)) return userPagesFirst(searchWords(this.documentStore.docs, query));
-    const terms = query.toLowerCase().split(/\s+/).filter(Boolean);
+    const terms = segment(query.toLowerCase());
+    // mdBook highlights the query as typed, so an excerpt must not split an exact match.
+    const typed = query.toLowerCase().split(/\s+/).filter(Boolean);
     const hasAll = (/** @type {string} */ text) => terms.every((term) => text.toLowerCase().includes(term));
     return Object.entries(this.documentStore.docs)
       .filter(([, { title, body }]) => hasAll(`${title} ${body}`))
-      .map(([ref, doc]) => ({ ref, score: Number(hasAll(doc.title)), doc: { ...doc, body: excerpt(doc.body, terms) } }))
+      .map(([ref, doc]) => ({ ref, score: Number(hasAll(doc.title)), doc: { ...doc, body: excerpt(doc.body, typed.every((phrase) => doc.body.includes(phrase)) ? typed : terms) } }))
       .sort((a, b) => b.score - a.score);
   };
 
