@@ -89,7 +89,7 @@ func (o *serverLogs) clientLog(cfg *config.Config, guard *vfs.DirGuard) *audit.C
 	return audit.NewClientLog(queue(logging.NewLazyFile(main, warn)), queue(pacedWriter{logging.NewLazyFile(busy, warn)}))
 }
 
-// A guardedWriter fails once the data directory is replaced. A log file needs it, since each write reopens the file.
+// A guardedWriter fails once the directory guard has tripped. A log file needs it, since each write reopens the file.
 type guardedWriter struct {
 	io.Writer
 	guard *vfs.DirGuard

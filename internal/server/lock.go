@@ -13,7 +13,8 @@ import (
 	"paddock/internal/sys/dirlock"
 )
 
-// claimDirs pins and locks the data directories until s.unlock is called.
+// claimDirs pins and locks the data directories until s.unlock is called. It must follow storage.Open,
+// which dates the directories for the guard by creating and removing a file in each.
 func (s *Server) claimDirs() error {
 	s.unlock = s.dirGuard.Close
 	stop := func(err error) { go s.failOnceStarted(err) }
@@ -36,7 +37,7 @@ func (s *Server) failOnceStarted(err error) {
 
 // reportReplacedDir tells the operator at shutdown that the next start will load other data.
 func (s *Server) reportReplacedDir() {
-	err := s.dirGuard.Check()
+	err := s.dirGuard.CheckUnchanged()
 	if err != nil && s.failure() == nil {
 		s.log.Error("the data directory was replaced while the server ran", "err", err)
 	}

@@ -6,9 +6,13 @@ package server_test
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
@@ -16,19 +20,42 @@ import (
 	"paddock/zk"
 )
 
-func TestServerStopsIfItsDirectoryIsReplaced(t *testing.T) {
-	for _, name := range []string{"data", "logs"} {
+// Renaming a directory into place has the effect of a mount, and needs no privileges.
+func TestLateMountStopsTheServer(t *testing.T) {
+	for name, tc := range map[string]struct {
+		mountPoint string
+		staleFiles bool // the server starts on old files beneath the mount point
+		want       error
+	}{
+		"over an empty dataDir":    {"data/version-2", false, vfs.ErrDirReplaced},
+		"over a stale dataDir":     {"data/version-2", true, vfs.ErrDirReplaced},
+		"over an empty dataLogDir": {"logs/version-2", false, vfs.ErrDirReplaced},
+		"over a stale dataLogDir":  {"logs/version-2", true, vfs.ErrDirReplaced},
+		"a blank disk":             {"logs", false, fs.ErrNotExist},
+	} {
 		t.Run(name, func(t *testing.T) {
+			check := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
 			top := t.TempDir()
+			dir, disk := filepath.Join(top, tc.mountPoint), filepath.Join(top, "disk")
 			s := servertest.Start(t, servertest.Options{
 				DataDir:  filepath.Join(top, "data"),
 				Settings: map[string]string{"dataLogDir": filepath.Join(top, "logs"), "snapCount": "20"},
 			})
-			c := servertest.Connect(t, s.Addr())
-			dir := filepath.Join(top, name, "version-2")
-			if err := errors.Join(os.Rename(dir, dir+".hidden"), os.Mkdir(dir, 0o755)); err != nil {
-				t.Fatal(err)
+			if tc.staleFiles {
+				check(s.Stop())
+				check(os.Chtimes(dir, time.Time{}, time.Now().AddDate(-1, 0, 0)))
+				check(s.Start())
 			}
+			c := servertest.Connect(t, s.Addr())
+			check(os.Mkdir(disk, 0o755))
+			check(os.Chtimes(disk, time.Time{}, time.Now().Add(-time.Hour)))
+			check(os.Rename(dir, dir+".hidden"))
+			check(os.Rename(disk, dir))
 			go func() { // until the log rolls
 				var err error
 				for err == nil {
@@ -37,7 +64,7 @@ func TestServerStopsIfItsDirectoryIsReplaced(t *testing.T) {
 			}()
 			fatal := s.Local().Fatal()
 			testutil.Await(t, "the server to stop", func() bool { return len(fatal) > 0 })
-			if err := <-fatal; !errors.Is(err, vfs.ErrDirReplaced) {
+			if err := <-fatal; !errors.Is(err, tc.want) {
 				t.Errorf("stopped with %v", err)
 			}
 			s.Kill()
@@ -45,5 +72,52 @@ func TestServerStopsIfItsDirectoryIsReplaced(t *testing.T) {
 				t.Errorf("the new directory has %v, %v", files, err)
 			}
 		})
+	}
+}
+
+// A playbook changes the directories of all running members, and only then restarts them one at a time.
+func TestLiveCopyLosesNoWrites(t *testing.T) {
+	const swap = "; mv version-2 old; mv new version-2"
+	for name, script := range map[string]string{
+		"cp -a":    "cp -a version-2 new" + swap,
+		"cp -r":    "cp -r version-2 new" + swap,
+		"tar":      "mkdir new; tar -cf - -C version-2 . | tar -xf - -C new" + swap,
+		"deletion": "rm -r version-2",
+	} {
+		for _, restarted := range []bool{false, true} {
+			runInBubble(t, fmt.Sprintf("%s/restarted=%t", name, restarted), func(t *testing.T) {
+				c := newClusterOnDisk(t, "ppp", "forceSync=no")
+				if restarted {
+					c.Start()
+					c.Leader()
+					c.stopAll()
+				}
+				for _, s := range c.Servers {
+					s.Hooks.DirGuard = new(vfs.DirGuard)
+				}
+				c.Start()
+				leader := c.Leader()
+				client := c.connect(leader)
+				c.create(client, "/before")
+				time.Sleep(5 * time.Second) // until no file is being written
+				for _, s := range c.Servers {
+					cmd := exec.Command("sh", "-ec", script)
+					cmd.Dir = s.DataDir
+					c.must(cmd.Run())
+					c.must(s.Hooks.DirGuard.Check()) // as the client log does
+					s.Hooks.DirGuard = nil
+				}
+				c.create(client, "/after")
+				for _, sid := range append(others(leader), leader) {
+					c.Kill(sid)
+					c.said(sid, "the data directory was replaced while the server ran")
+					c.Start(sid)
+					c.Leader()
+				}
+				for _, s := range c.Servers {
+					c.has(s.ID, "/before", "/after")
+				}
+			})
+		}
 	}
 }

@@ -14,7 +14,10 @@ import (
 // ErrDirReplaced means that a path no longer leads to the directory that was pinned.
 var ErrDirReplaced = errors.New("is no longer the directory that this server loaded")
 
-// A DirGuard detects that a directory was replaced while in use, typically by a late mount.
+// A DirGuard detects that a directory in use was replaced by an older one, typically by a late mount.
+// Writing there would mix two histories. A live copy or a deletion does not trip the guard: the only
+// current data is then in memory, and stopping every server of an ensemble would lose it.
+//
 // The zero value guards nothing. After Pin, it is safe for concurrent use.
 type DirGuard struct {
 	dirs       []pinnedDir
@@ -29,6 +32,9 @@ type pinnedDir struct {
 }
 
 // Pin starts guarding dirs. The first Check that fails calls onReplaced, which must not block.
+//
+// The caller must just have modified each directory. Its modification time then records
+// the start of the server by the file system's own clock.
 func (g *DirGuard) Pin(onReplaced func(error), dirs ...string) error {
 	if runtime.GOOS == "windows" { // it mounts volumes only on empty directories
 		return nil
@@ -56,16 +62,17 @@ func (g *DirGuard) Close() {
 	}
 }
 
-// Check returns ErrDirReplaced if any pinned directory was replaced. The failure is permanent.
+// Check returns ErrDirReplaced if a pinned directory was replaced by one that was last modified
+// before Pin. The failure is permanent.
 func (g *DirGuard) Check() error {
 	if err := g.failure.Load(); err != nil {
 		return *err
 	}
 	for _, dir := range g.dirs {
-		if !dir.replaced() {
+		if !dir.replacedByOlder() {
 			continue
 		}
-		err := fmt.Errorf("%s %w: a disk was mounted over it, or it was moved or deleted. "+
+		err := fmt.Errorf("%s %w: a disk was mounted over it, or it was replaced by an older copy. "+
 			"After a mount, the server's recent writes lie beneath the mount; unmount the disk to reach them",
 			dir.handle.Name(), ErrDirReplaced)
 		first := g.failure.CompareAndSwap(nil, &err)
@@ -77,16 +84,37 @@ func (g *DirGuard) Check() error {
 	return nil
 }
 
-func (d pinnedDir) replaced() bool {
-	current, err := os.Stat(d.handle.Name())
-	if err != nil {
-		return errors.Is(err, fs.ErrNotExist) // an I/O error or an NFS timeout proves nothing
+// CheckUnchanged is like Check, but also reports a live copy or a deletion. Those do not trip the guard.
+func (g *DirGuard) CheckUnchanged() error {
+	if err := g.Check(); err != nil {
+		return err
 	}
+	for _, dir := range g.dirs {
+		current, err := os.Stat(dir.handle.Name())
+		if errors.Is(err, fs.ErrNotExist) || (err == nil && !dir.is(current)) {
+			return fmt.Errorf("%s %w: it was switched, moved, deleted or mounted over, and may lack recent writes. "+
+				"Restart an ensemble one server at a time, and keep the original directory until you have checked the data",
+				dir.handle.Name(), ErrDirReplaced)
+		}
+	}
+	return nil
+}
+
+func (d pinnedDir) replacedByOlder() bool {
+	current, err := os.Stat(d.handle.Name())
+	if err != nil { // a missing directory has no data to protect, and an I/O error proves nothing
+		return false
+	}
+	// Compare whole seconds, because tar and some file systems drop the fraction.
+	return !d.is(current) && current.ModTime().Unix() < d.initial.ModTime().Unix()
+}
+
+func (d pinnedDir) is(current fs.FileInfo) bool {
 	pinned, err := d.handle.Stat() // an overlayfs copy-up may have changed its identity
 	if err != nil {
 		pinned = d.initial
 	}
-	return !os.SameFile(pinned, current)
+	return os.SameFile(pinned, current)
 }
 
 // Wrap returns f with a Check before each call that opens or modifies a file by name. Open files need

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"testing"
+	"time"
 )
 
 // Retargeting a symbolic link has the effect of a mount, and needs no privileges.
@@ -30,7 +31,7 @@ func TestDirGuard(t *testing.T) {
 		"remove": func(f FS) error { return f.Remove("data/file") },
 		"mkdir":  func(f FS) error { return f.MkdirAll("data/new", 0o755) },
 	} {
-		for target, want := range map[string]error{"loaded": nil, "other": ErrDirReplaced, "missing": ErrDirReplaced} {
+		for target, want := range map[string]error{"loaded": nil, "other": ErrDirReplaced, "copy": nil} {
 			t.Run(name+"/"+target, func(t *testing.T) {
 				check := func(err error) {
 					t.Helper()
@@ -39,10 +40,14 @@ func TestDirGuard(t *testing.T) {
 					}
 				}
 				t.Chdir(t.TempDir())
-				for _, dir := range []string{"loaded", "other"} {
+				for _, dir := range []string{"loaded", "other", "copy"} {
 					check(os.Mkdir(dir, 0o755))
 					check(os.WriteFile(dir+"/file", []byte("kept"), 0o644))
 				}
+				started := time.Unix(1_700_000_000, 500_000_000)
+				check(os.Chtimes("loaded", started, started))
+				check(os.Chtimes("copy", started, started.Truncate(time.Second)))
+				check(os.Chtimes("other", started, started.Add(-time.Second)))
 				check(os.Symlink("loaded", "data"))
 				var guard DirGuard
 				var reported error
