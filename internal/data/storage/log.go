@@ -253,6 +253,9 @@ func (l *Log) Scattered() bool { return l.files > manyFiles }
 
 const manyFiles = 100
 
+// HasSeveralFiles reports whether the log since the last snapshot has more than one file, as after a restart.
+func (l *Log) HasSeveralFiles() bool { return l.files > 1 }
+
 func (l *Log) drawLimits() {
 	l.backlog, l.files = Backlog{}, 0
 	draw := func(limit int64) int64 {

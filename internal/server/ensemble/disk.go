@@ -30,6 +30,8 @@ type disk struct {
 	ended sync.WaitGroup
 	began atomic.Int64 // the present task, in ns from started; 0 if there is none
 
+	synced atomic.Bool // the peer is in the broadcast stage; the loop sets it
+
 	started time.Time
 
 	// Owned by the goroutine.
@@ -158,7 +160,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	d.batch.Reset()
 	d.budget.add(-bytes)
 	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
-	d.snapshotter.Logged()
+	d.snapshotter.Logged(d.synced.Load())
 	return n, nil
 }
 

@@ -46,6 +46,7 @@ func (r *role) become(s zab.Status) {
 	was, n := r.status, r.node
 	r.status = s
 	served, serves := was.Stage == zab.Broadcast, s.Stage == zab.Broadcast
+	n.disk.synced.Store(serves)
 	if served {
 		n.opt.Snapshotter.Served(s.Zxid)
 	}

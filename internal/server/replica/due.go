@@ -5,6 +5,7 @@ package replica
 import (
 	"math"
 	"math/rand/v2"
+	"os"
 	"time"
 
 	"paddock/internal/data/storage"
@@ -12,12 +13,13 @@ import (
 )
 
 // Logged rolls the log and starts a snapshot, if one is due. The log's goroutine calls it after
-// each batch.
-func (s *Snapshotter) Logged() {
+// each batch. synced reports whether the server is standalone or in sync with a leader.
+func (s *Snapshotter) Logged(synced bool) {
 	log := s.store.Log()
-	if !s.isDue(log) {
+	if !s.isDue(log, synced) {
 		return
 	}
+	s.resetAge()
 	log.Roll()
 	s.rolledAt.Store(int64(log.LastZxid()))
 	s.stagger = drawStagger()
@@ -46,9 +48,12 @@ func (s *Snapshotter) awaitApplied() {
 }
 
 // isDue decides when to write a snapshot (docs/internals/decisions/0008-snapshots-of-large-trees.md).
-func (s *Snapshotter) isDue(log *storage.Log) bool {
+func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	switch {
 	case log.Scattered(), s.opt.SnapExact && log.WantsSnapshot():
+		return true
+	case synced && (log.Long() || log.HasSeveralFiles()) && s.isOld():
+		// Before the sync, a snapshot could capture transactions that the leader is about to truncate.
 		return true
 	case !log.Long():
 		return false
@@ -64,6 +69,28 @@ func (s *Snapshotter) isDue(log *storage.Log) bool {
 	defer v.Close()
 	// Writing a znode costs about half as much as replaying a step.
 	return s.reaches(replay, int64(v.Nodes()/2), treefile.Size(v))
+}
+
+// oldSnapshotAge is the age from which a restart or snapCount writes are enough to trigger a snapshot.
+// With a lower age, a few restarts could push the history that undo needs out of snapRetainCount.
+const oldSnapshotAge = 24 * time.Hour
+
+// isOld reports whether the last snapshot attempt was about oldSnapshotAge ago, or earlier.
+func (s *Snapshotter) isOld() bool {
+	return float64(time.Since(*s.lastAttempt.Load())) > s.stagger*float64(oldSnapshotAge)
+}
+
+// resetAge is called for every attempt, so that a failed snapshot is not retried at every write.
+func (s *Snapshotter) resetAge() { s.lastAttempt.Store(new(time.Now())) }
+
+// loadAge takes the age from the newest snapshot's file. An unknown or future time counts as now.
+func (s *Snapshotter) loadAge() {
+	var age time.Duration
+	_, path, _ := s.store.LastSnapshot()
+	if info, err := os.Stat(path); err == nil {
+		age = max(0, time.Since(info.ModTime()))
+	}
+	s.lastAttempt.Store(new(time.Now().Add(-age))) // unlike the file's time, this is monotonic
 }
 
 // reaches reports whether a replay has about so many steps, or about so many bytes.

@@ -86,7 +86,7 @@ func TestSnapshotsAreDueByWork(t *testing.T) {
 					if err := store.Log().AppendSync(&b); err != nil {
 						t.Fatal(err)
 					}
-					if k.Logged(); store.Log().SinceSnapshot().Txns == 0 {
+					if k.Logged(true); store.Log().SinceSnapshot().Txns == 0 {
 						return
 					}
 				}

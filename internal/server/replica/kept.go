@@ -122,6 +122,7 @@ func (s *Snapshotter) keepLost(cut proto.Zxid) (wrong bool) {
 func (s *Snapshotter) Publish(staged *Staged, z proto.Zxid) error {
 	defer s.Hold()()
 	s.report(s.keep(storage.WhyRestored, storage.Discarded{Committed: true}, storage.Latest))
+	s.resetAge()
 	return staged.Publish(z)
 }
 

@@ -118,7 +118,7 @@ func (s *Single) write() {
 			s.opt.OnFatal(s.failure)
 			return
 		}
-		s.opt.Snapshotter.Logged()
+		s.opt.Snapshotter.Logged(true)
 
 		b.proposals = b.proposals[:0]
 		if b.entries.Reset(); cap(b.entries.Buf) > maxKeptBytes {

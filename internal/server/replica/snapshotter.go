@@ -22,8 +22,8 @@ type SnapshotterOptions struct {
 	Logger *slog.Logger
 	// SnapExact also takes a snapshot whenever Apache's server would, however large the tree is.
 	SnapExact bool
-	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact or the
-	// number of log files demands it, no snapshot is written to save less.
+	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact, the number
+	// of log files or the last snapshot's age demands it, no snapshot is written to save less.
 	QuickReplay   storage.Backlog
 	PurgeInterval time.Duration // 0 is never
 	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
@@ -40,6 +40,8 @@ type Snapshotter struct {
 	stagger  float64      // see drawStagger; the log's goroutine owns it
 	logRoom  atomic.Int64 // see measureRoom
 	rolledAt atomic.Int64 // the last zxid of the most recently rolled log
+
+	lastAttempt atomic.Pointer[time.Time] // to write a snapshot; see isOld
 
 	due  chan struct{} // capacity 1: a snapshot is due
 	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
@@ -70,6 +72,7 @@ type Snapshotter struct {
 func NewSnapshotter(store *storage.Store, t *tree.Tree, opt SnapshotterOptions) *Snapshotter {
 	s := &Snapshotter{opt: opt, store: store, tree: t, stagger: drawStagger(), due: make(chan struct{}, 1), stop: make(chan struct{})}
 	store.Log().OnFull(s.awaitOwed)
+	s.loadAge()
 	s.expire()
 	s.wg.Add(2)
 	go s.snapshots()
@@ -108,6 +111,7 @@ func (s *Snapshotter) take(open func() *tree.Snapshot, covered func(proto.Zxid) 
 	if s.foreign && covered != nil {
 		return "", 0, errForeign
 	}
+	s.resetAge()
 	start := time.Now()
 	_, last, _ := s.store.LastSnapshot()
 	old, _ := os.Stat(last)

@@ -109,7 +109,7 @@ func TestManyShortLogs(t *testing.T) {
 			if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 				t.Fatal(err)
 			}
-			k.Logged()
+			k.Logged(true)
 		}
 		then(k)
 	}
@@ -210,7 +210,7 @@ func TestSnapshotOfALargeTree(t *testing.T) {
 				if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 					t.Fatal(err)
 				}
-				k.Logged()
+				k.Logged(true)
 			}
 			if n < c.least || n > c.most {
 				t.Errorf("a snapshot is due after %d transactions, want %d to %d", n, c.least, c.most)
@@ -336,7 +336,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 		if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
 			t.Fatal(err)
 		}
-		k.Logged()
+		k.Logged(true)
 	}
 	w := tr.Write(nil)
 	for z := range proto.Zxid(10) {

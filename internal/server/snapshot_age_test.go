@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package server_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func (c *cluster) snapshots(sid int) []string {
+	paths, err := filepath.Glob(c.file(sid, "snapshot.*"))
+	c.must(err)
+	return paths
+}
+
+func TestOldSnapshotIsRenewedOnlyAfterTheSync(t *testing.T) {
+	for _, truncates := range []bool{false, true} {
+		runInBubble(t, fmt.Sprint("truncates=", truncates), func(t *testing.T) {
+			c := threeWithData(t, "")
+			c.stopAll()
+			if truncates {
+				c.proposeAlone(3, "/uncommitted")
+			}
+			before := c.snapshots(3)
+			for _, path := range before {
+				c.must(os.Chtimes(path, time.Time{}, time.Now().AddDate(0, 0, -10)))
+			}
+			c.Start(1, 2)
+			client := c.connect(c.Leader())
+			c.create(client, "/missed")
+			c.Start(3)
+			c.Leader()
+			time.Sleep(2 * time.Second)
+			if got := c.snapshots(3); len(got) != len(before) {
+				t.Fatalf("the sync changed the snapshots from %q to %q", before, got)
+			}
+
+			c.create(client, "/after")
+			c.await("a snapshot", func() bool { return len(c.snapshots(3)) == len(before)+1 })
+			c.Kill(3)
+			c.Start(3)
+			c.has(3, "/before", "/missed", "/after")
+			c.lacks(3, "/uncommitted")
+		})
+	}
+}
