@@ -169,6 +169,11 @@ func (s *Server) peerState() (zab.State, error) {
 	if st.DigestStatus, err = zab.ParseDigestStatus(s.store.ReadDigestNote()); err != nil {
 		return st, err
 	}
+	// An unsettled lineage means that Apache ZooKeeper, whose digests can be wrong, may have written the logs.
+	trustsDigests := s.cfg.DigestEnabled && s.cfg.DigestEnforced && note.Settled
+	if next, ok := s.Recovered.LogAfterGap(); ok && trustsDigests {
+		st.DigestStatus = st.DigestStatus.WithGapBefore(next.Zxid)
+	}
 	v := s.tree.View(0)
 	defer v.Close()
 	if c, err := quorum.Parse(string(v.Data(v.Find(proto.ConfigPath)))); err == nil && e.ReconfigEnabled && c.Version > e.Members.Version {

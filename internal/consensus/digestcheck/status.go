@@ -2,7 +2,11 @@
 
 package digestcheck
 
-import "paddock/proto"
+import (
+	"fmt"
+
+	"paddock/proto"
+)
 
 // Status is what a server knows of its tree. It travels with the server's votes, and a note keeps
 // it across restarts. The field excused of paddock e7dcb21 is ignored: MayLead derives that fact.
@@ -18,9 +22,25 @@ type Status struct {
 	Outvoted bool `json:"outvoted,omitempty"`
 	// Copied says that the server has once copied a tree, for a difference that arose in service.
 	Copied bool `json:"copied,omitempty"`
-	// BroughtAlong says that the tree has differed ever since it came from another program.
+	// BroughtAlong says that the tree has differed ever since it came from another program, or from incomplete logs.
 	BroughtAlong bool `json:"brought_along,omitempty"`
 }
+
+// WithGapBefore returns the initial status of a server that seems to lack transactions before the log that
+// begins at z. An earlier doubt takes precedence. BroughtAlong keeps two such servers from deposing a healthy leader.
+func (s Status) WithGapBefore(z proto.Zxid) Status {
+	if s.InDoubt() {
+		return s
+	}
+	return Status{Zxid: z, Differs: true, BroughtAlong: true, Copied: s.Copied}
+}
+
+// SuspectsGap reports whether s comes from WithGapBefore. The first comparison with a leader ends that, by setting Epoch.
+func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 }
+
+// AdviceGap tells the operator what to do while Status.SuspectsGap.
+const AdviceGap = "Start all voters, so that a healthy one can lead. If none has the data, put the missing log back and restart this server; " +
+	"to accept the loss of those transactions instead, restart it with digest.enforce=false"
 
 // A claim is what speaks for a server's tree. A greater claim is a better one.
 type claim int
@@ -59,6 +79,9 @@ func (s Status) Problem() string {
 	switch {
 	case !s.Differs:
 		return ""
+	case s.SuspectsGap():
+		return fmt.Sprintf("its digests suggest that the transaction log before log.%x is missing or incomplete, "+
+			"so it is waiting to resync from a healthy leader", uint64(s.Zxid))
 	case s.Out():
 		return "its tree differs from that of a quorum again after it has copied the leader's, so it stays out"
 	case s.BroughtAlong:

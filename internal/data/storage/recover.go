@@ -97,9 +97,7 @@ func (r *recovery) makePlan() error {
 	if err != nil {
 		return err
 	}
-	if len(logs) > 0 {
-		r.out.OldestLog = logs[0]
-	}
+	r.out.Logs = logs
 	r.out.Ignored = append(foreignLogs, foreignSnapshots...)
 	for _, path := range r.out.Ignored {
 		s.log.Warn("not a log or snapshot of this server: ignored", "file", path)

@@ -132,9 +132,10 @@ type Recovered struct {
 	LastZxid    proto.Zxid // of the last txn replayed, or the snapshot's
 	Txns        int        // replayed
 
-	OldestLog File // zero without a log
-	// FirstMismatch is the zxid from which the tree has not matched its digests, or 0. The Sink's owner sets it.
-	FirstMismatch proto.Zxid
+	Logs []File // all that were found, ascending
+	// FirstMismatch is the zxid from which the tree has not matched its digests, or 0. BeforeMismatch is the
+	// transaction before it, skipping failed requests, which carry no digest. The Sink's owner sets both.
+	FirstMismatch, BeforeMismatch proto.Zxid
 
 	TornFile   string // log whose torn tail was removed; "" = none
 	TornOffset int64  // its size now
@@ -147,15 +148,27 @@ type Recovered struct {
 	Took time.Duration
 }
 
-// CheckMissingLog returns a GapError if a log is missing between the snapshot and a later epoch. Zxids cannot
-// show that gap, because an epoch may end anywhere. But the very first logged transaction then has the wrong digest.
+// LogAfterGap returns the log before which the digests suggest that transactions are missing. Zxids cannot show
+// a gap before a new epoch, because an epoch may end anywhere. But the next log then begins with a wrong digest.
+func (r Recovered) LogAfterGap() (File, bool) {
+	for _, f := range r.Logs {
+		beginsWithMismatch := r.BeforeMismatch < f.Zxid && f.Zxid <= r.FirstMismatch
+		if beginsWithMismatch && f.Zxid.Epoch() > r.ContentZxid.Epoch() {
+			return f, true
+		}
+	}
+	return File{}, false
+}
+
+// CheckMissingLog returns a GapError if the very first logged transaction shows a gap, as after a cleanup job.
+// It accepts later gaps, because a leader that computes other digests can leave the same signs in intact logs.
 func (r Recovered) CheckMissingLog() error {
-	first := r.OldestLog.Zxid
-	if first.Epoch() <= r.ContentZxid.Epoch() || r.FirstMismatch != first {
+	next, ok := r.LogAfterGap()
+	if !ok || r.FirstMismatch != r.Logs[0].Zxid {
 		return nil
 	}
 	return &GapError{
-		What: fmt.Sprintf("the digests show that transactions are missing between %s and %s", r.Snapshot, r.OldestLog.Path),
+		What: fmt.Sprintf("the digests show that transactions are missing between %s and %s", r.Snapshot, next.Path),
 		Hint: "put the missing log back, or wipe this server if other members have the data; " +
 			"to start without those transactions, set digest.enforce=false",
 	}

@@ -50,7 +50,7 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 		return rec, err
 	}
 	if s.differs != nil {
-		rec.FirstMismatch = s.firstMismatch
+		rec.FirstMismatch, rec.BeforeMismatch = s.firstMismatch, s.beforeMismatch
 		log.Error("the tree differs from what its digest says: it was changed by other software, or is damaged", s.differs...)
 	}
 	load.Done(max(rec.LastZxid, rec.ContentZxid))
@@ -80,7 +80,9 @@ type sink struct {
 	from    proto.Zxid // digests are compared from here on
 	differs []any      // log attributes of the first mismatch since the last match
 
-	firstMismatch proto.Zxid // of that mismatch
+	firstMismatch  proto.Zxid // of that mismatch
+	beforeMismatch proto.Zxid // lastChange at that time
+	lastChange     proto.Zxid // the last replayed transaction that was not a failed request
 }
 
 func (s *sink) Reset() {
@@ -116,6 +118,9 @@ func (s *sink) apply(t *proto.Txn) {
 	if t.Digest.Version == proto.DigestVersion && t.Zxid >= s.from {
 		s.compare(t.Zxid, t.Digest.Tree)
 	}
+	if t.Type != proto.OpError {
+		s.lastChange = t.Zxid
+	}
 }
 
 // compare notes whether the digest is what it should be.
@@ -123,7 +128,7 @@ func (s *sink) compare(zxid proto.Zxid, want uint64) {
 	if got := s.View().Digest(); got == want {
 		s.differs = nil
 	} else if s.differs == nil {
-		s.firstMismatch = zxid
+		s.firstMismatch, s.beforeMismatch = zxid, s.lastChange
 		s.differs = []any{"zxid", zxid, "digest", fmt.Sprintf("%#x", got), "want", fmt.Sprintf("%#x", want)}
 	}
 }

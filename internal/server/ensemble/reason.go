@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/consensus/digestcheck"
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
@@ -59,6 +60,9 @@ const adviceDoctor = `If this lasts, run "paddock doctor" with the addresses of 
 // whyNotServing returns nil if a server with the status s serves. view.mu must not be held.
 func (n *node) whyNotServing(s zab.Status) *Reason {
 	if err := n.shut(); err != nil {
+		if n.DigestStatus().SuspectsGap() {
+			return &Reason{Cause: err.Error(), Missing: n.missingVoters(s), Remedy: digestcheck.AdviceGap}
+		}
 		return &Reason{Cause: err.Error(), Remedy: adviceDoctor}
 	}
 	guards := n.LineageStatus()

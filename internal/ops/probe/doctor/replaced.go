@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/diag"
+	"paddock/internal/consensus/digestcheck"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
@@ -45,6 +46,8 @@ func (e *exam) checkDigestStatus(s *server, st zab.DigestStatus) {
 	case st.Differs && st.Out():
 		e.find(failure, "digests", s, "%s", st.Problem()).
 			advise("Check its memory and its disk. Then stop it, move its version-2 directories away and start it again.")
+	case st.SuspectsGap():
+		e.find(failure, "digests", s, "%s", st.Problem()).advise(digestcheck.AdviceGap + ".")
 	case st.Differs:
 		e.find(failure, "digests", s, "%s", st.Problem()).
 			advise("Start all voters: their majority decides. If that does not end it: " + adviceDigests)
