@@ -13,10 +13,13 @@ import (
 func (f *learner) leaderInfo(k *Packet) error {
 	p := f.p
 	epoch := int64(k.Zxid) >> 32
+	// An observer may have accepted an epoch that never began, and no leader starts a new one for an observer.
+	// It may follow a lower epoch, because it counts in no quorum.
+	mayObserve := f.observer && epoch >= p.current
 	switch {
 	case k.Type != proto.PacketLeaderInfo:
 		return fmt.Errorf("the leader sent a packet of type %d for LEADERINFO", k.Type)
-	case epoch < p.accepted:
+	case epoch < p.accepted && !mayObserve:
 		return fmt.Errorf("the leader's epoch %d is before the accepted one, %d", epoch, p.accepted)
 	}
 	f.epoch, f.state = epoch, sentEpoch
@@ -34,7 +37,7 @@ func (f *learner) leaderInfo(k *Packet) error {
 		a.Data = binary.BigEndian.AppendUint32(nil, uint32(int32(current)))
 		p.send(f.link, a)
 	}
-	if epoch == p.accepted {
+	if epoch <= p.accepted {
 		ack(-1)
 		return nil
 	}

@@ -11,9 +11,13 @@ import (
 func TestPairs(t *testing.T) {
 	t.Parallel()
 	from, n := freshSeeds(t, 15)
+	seeds := []uint64{0x4cbeaae5dfb5} // an observer accepts an epoch that never begins
+	for i := range uint64(n) {
+		seeds = append(seeds, from+i)
+	}
 	for _, oracle := range []int64{0, 1, 2} {
 		writes := 0
-		for seed := from; seed < from+uint64(n); seed++ {
+		for _, seed := range seeds {
 			r := Run(seed, Options{Aim: func(s *setup) {
 				s.voters, s.weighted, s.broken, s.oracle = 2, false, 0, oracle
 				s.options.Reconfig, s.spare = false, 0
