@@ -15,6 +15,7 @@ import (
 // Each tree has a znode that no transaction has made, and the data of that znode names the tree.
 type split struct {
 	broughtAlong bool // the directories are as Apache's server leaves them; or else the trees went wrong in paddock's files
+	lostLogs     bool // see loseLogs
 }
 
 const splitPath = "/split"
@@ -39,8 +40,7 @@ func (r *run) drawSplit() {
 
 // splitTrees stops all members while they serve, once, and starts them with two or three different trees.
 func (r *run) splitTrees(broughtAlong bool) {
-	wiped := func(s *server) bool { return s.disk.wiped }
-	if r.split != nil || r.unsettled() != "" || slices.ContainsFunc(r.servers, wiped) {
+	if !r.maySplit() {
 		return
 	}
 	r.split = &split{broughtAlong: broughtAlong}
@@ -63,6 +63,36 @@ func (r *run) splitTrees(broughtAlong bool) {
 	if r.set.healthy {
 		r.awaitOneTree(r.now + r.set.splitBound())
 	}
+}
+
+// The names of the trees in loseLogs.
+const completeTree, incompleteTree = 'c', 'i'
+
+// loseLogs stops all members while they serve, once. A minority of the voters then starts as after the loss of a log.
+func (r *run) loseLogs() {
+	if !r.maySplit() {
+		return
+	}
+	r.split = &split{broughtAlong: true, lostLogs: true}
+	damaged := r.rng.Perm(r.set.voters)[:1+r.rng.Intn(r.set.voters/2)]
+	r.crashAll()
+	for _, s := range r.servers {
+		if !slices.Contains(damaged, s.index) {
+			s.disk.nameTree(completeTree)
+			continue
+		}
+		r.trace("lost-log", s.id)
+		s.disk.nameTree(incompleteTree)
+		s.disk.digestStatus = s.disk.digestStatus.WithGapBefore(s.disk.last())
+	}
+	if r.set.healthy {
+		r.awaitOneTree(r.now + r.set.splitBound())
+	}
+}
+
+func (r *run) maySplit() bool {
+	wiped := func(s *server) bool { return s.disk.wiped }
+	return r.split == nil && r.unsettled() == "" && !slices.ContainsFunc(r.servers, wiped)
 }
 
 // splitBound is how long members without other faults may take to serve one tree. A difference
@@ -114,6 +144,8 @@ func (s *server) checkSplit(status zab.DigestStatus) {
 	sameTree := func(id int64) bool { return r.server(id).disk.treeName() == s.disk.treeName() }
 	switch {
 	case !r.set.healthy:
+	case r.split.lostLogs && status.Differs && s.disk.treeName() == string(completeTree):
+		s.fail("has the complete tree, and follows a leader that has lost a log")
 	case r.split.broughtAlong && status.Led:
 		s.fail("steps down for differences that were brought along")
 	case r.split.broughtAlong && status.Copied:

@@ -33,6 +33,14 @@ var digestMutants = []mutant{
 	{"deposed-leader-objects-again", "consensus/digestcheck", []string{
 		"Led: was.Led && enforced", "Led: was.Led && enforced && (!BUG || got.Differs)",
 	}, aimAtSplits(false), "after the trees were split"},
+	{"member-with-a-lost-log-leads", "consensus/digestcheck", []string{
+		"return Status{Zxid: z,", "if BUG { return s }\nreturn Status{Zxid: z,",
+	}, aimAtLostLogs, "has lost a log"},
+}
+
+func aimAtLostLogs(s *setup) {
+	aimAtSplits(true)(s)
+	s.faults = []fault{{"lose-logs", (*run).loseLogs}}
 }
 
 // aimAtSplits has no fault but trees that differ after a restart of all members.
