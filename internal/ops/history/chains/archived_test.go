@@ -92,3 +92,25 @@ func TestChainWithOnlyItsSnapshotArchivedIsKept(t *testing.T) {
 		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "does not remove archived chains")
 	})
 }
+
+// A retrieved object is readable, and is still listed with its storage class.
+func TestRetrievedChainIsKept(t *testing.T) {
+	for name, tc := range map[string]struct {
+		chain       int
+		class, want string
+	}{
+		"Glacier":                 {0, "GLACIER", "1 2 3"},
+		"Deep Archive":            {0, "DEEP_ARCHIVE", "1 2 3"},
+		"Instant Retrieval":       {0, "GLACIER_IR", "2 3"},
+		"replaces no older chain": {1, "GLACIER", "1 2 3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(r *rig) {
+				r.runAfter(0, "1")
+				r.runAfter(day, "1 2")
+				r.memory.classes = map[string]string{r.chains()[tc.chain].name: tc.class}
+				r.runAfter(8*day, tc.want)
+			})
+		})
+	}
+}

@@ -157,10 +157,13 @@ func isDamage(err error) bool { return errors.As(err, new(damage)) }
 
 func isArchived(err error) bool { return errors.Is(err, store.ErrArchived) }
 
-// probeArchived returns the error of the first of these objects that is archived. It reads no content.
+// probeArchived returns an error if one of these objects is archived. It reads no content.
 // A lifecycle rule may archive the large objects of a chain and leave its manifest readable.
 func (c *chain) probeArchived(ctx context.Context, objects ...string) error {
 	for _, name := range objects {
+		if class := c.objects[name].Class; class == "GLACIER" || class == "DEEP_ARCHIVE" {
+			return store.ErrArchived // even if it was retrieved: that copy is temporary
+		}
 		r, _, err := c.store.Get(ctx, c.key(name))
 		if err == nil {
 			r.Close()

@@ -56,6 +56,7 @@ type memory struct {
 	data    map[string][]byte
 	written map[string]time.Time
 	class   string                        // of all objects
+	classes map[string]string             // by folder; overrides class
 	lax     bool                          // it ignores conditions
 	before  func(call, name string) error // may be nil
 }
@@ -85,7 +86,7 @@ func (m *memory) List(_ context.Context, folder string) (objects []store.Object,
 	err = m.call("list", folder)
 	for _, name := range slices.Sorted(maps.Keys(m.data)) {
 		if dir, base, _ := strings.Cut(name, "/"); dir == folder {
-			objects = append(objects, store.Object{Name: base, Size: int64(len(m.data[name])), Tag: m.tag(name), Written: m.written[name], Class: m.class})
+			objects = append(objects, store.Object{Name: base, Size: int64(len(m.data[name])), Tag: m.tag(name), Written: m.written[name], Class: cmp.Or(m.classes[strings.Split(name, "/")[0]], m.class)})
 		} else if folder == "" {
 			folders = append(folders, dir)
 		}
