@@ -38,6 +38,12 @@ func (l *loader) membership() {
 			return
 		}
 		version = dynamicVersion(e.DynamicConfigFile)
+		// Only an ensemble puts an epoch into the name. Starting standalone would then cause a split brain.
+		if len(lines) == 0 && version>>32 > 0 {
+			l.refuse(l.memberOrigin(), "", "", "the dynamic configuration lists no servers: "+
+				"copy the file from another member, or remove dynamicConfigFile to run standalone")
+			return
+		}
 	}
 	before := len(l.problems)
 	l.memberLines(lines)

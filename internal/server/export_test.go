@@ -16,3 +16,4 @@ var StorageOptions = storageOptions
 func (s *Server) Driver() *ensemble.Driver { return s.driver }
 func (s *Server) Port() *conn.Server       { return s.ports.plain.Server }
 func (s *Server) Words() *admin.Admin      { return s.admin }
+func (s *Server) Snapshot() error          { return s.snapshotter.Snapshot() }

@@ -222,6 +222,7 @@ func (r *recovery) replay(read func(path string, each func(Entry) error) (LogEnd
 				return fmt.Errorf("storage: %w", err)
 			}
 		}
+		r.check.lastLog = f.Path
 		if end.Entries > 0 {
 			r.torn = nil
 		}

@@ -29,6 +29,7 @@ type replayCheck struct {
 	met     map[proto.Zxid]bool // skipped snapshots whose transaction was accepted
 
 	last    proto.Zxid // the last transaction accepted, or from
+	lastLog string     // the path of the previous log, if known
 	backlog Backlog    // of those accepted
 
 	heads map[proto.Zxid]string // headers of earlier entries; see duplicate
@@ -97,6 +98,9 @@ func (c *replayCheck) order(path string, e Entry) error {
 		return nil
 	}
 	what := fmt.Sprintf("transaction %s follows %s: those between are missing", e.Zxid, last)
+	if c.lastLog != "" && e.Offset == logHeaderSize {
+		what += ", at or after the end of " + c.lastLog
+	}
 	return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintMissing}
 }
 
