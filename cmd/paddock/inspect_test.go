@@ -253,7 +253,7 @@ func TestAnotherKindOfFile(t *testing.T) {
 			}
 			r := runTool(t, command, flags, dir+file)
 			said := fmt.Sprint(r.stdout, r.err)
-			if r.err == nil || !strings.Contains(said, "another kind of file") || strings.Contains(said, "empty the directory") {
+			if r.err == nil || !strings.Contains(said, "another kind of file") || strings.Contains(said, "be wiped") {
 				t.Errorf("%s %s: %s", command, file, said)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 // ErrDamaged means that a check has done its work, and has printed damage.
 var ErrDamaged = errors.New("the files are damaged")
 
-// AdviseOnKind replaces the advice to empty the directory if a file has the wrong magic number.
+// AdviseOnKind replaces the advice to repair or wipe if a file has the wrong magic number.
 // Most often the file is intact, and the command is the wrong one.
 func AdviseOnKind(err error) error {
 	if e, ok := errors.AsType[*storage.CorruptError](err); ok && strings.HasPrefix(e.What, "magic number") {

@@ -33,7 +33,7 @@ func (s *Store) ReadEpoch(name string) (int64, error) {
 	line, _, _ := strings.Cut(string(b), "\n")
 	v, err := strconv.ParseInt(strings.TrimSuffix(line, "\r"), 10, 64)
 	if err != nil {
-		return 0, &CorruptError{File: path, What: "not a number", Hint: hintDamage, Err: err}
+		return 0, &CorruptError{File: path, What: "not a number", Hint: hintEpoch, Err: err}
 	}
 	return v, nil
 }
@@ -100,10 +100,10 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 	switch {
 	case accepted < logged:
 		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
-			What: fmt.Sprintf("the accepted epoch is %d, and transactions of epoch %d are logged", accepted, logged), Hint: hintDamage})
+			What: fmt.Sprintf("the accepted epoch is %d, and transactions of epoch %d are logged", accepted, logged), Hint: hintEpoch})
 	case accepted < current:
 		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
-			What: fmt.Sprintf("the accepted epoch is %d, less than the current one, %d", accepted, current), Hint: hintDamage})
+			What: fmt.Sprintf("the accepted epoch is %d, less than the current one, %d", accepted, current), Hint: hintEpoch})
 	}
 	if noAccepted {
 		if err := s.WriteEpoch(AcceptedEpoch, accepted); err != nil {

@@ -69,7 +69,9 @@ var (
 )
 
 const (
-	hintDamage = "nothing was changed; restore this file from a backup, or empty the directory and let the server copy the data from its ensemble"
+	hintDamage = "nothing was changed; restore this file from a backup, or see paddock log repair and paddock snapshot repair; " + hintResync
+	hintEpoch  = "nothing was changed; restore this file from a backup; " + hintResync
+	hintResync = "a member of an ensemble can instead be wiped if other members have the data"
 	hintLength = "nothing was changed; if jute.maxbuffer was larger when this was written, set it back, else restore this file from a backup"
 	hintGap    = "nothing was changed; put the missing log or snapshot files back, or restore the directory from a backup"
 

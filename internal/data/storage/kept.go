@@ -35,7 +35,7 @@ const (
 )
 
 // ReplacedData is a history that a server has given up (docs/data/storage.md#replaced-data): a snapshot and
-// the logs after it.
+// the logs after it, or a single damaged log.
 type ReplacedData struct {
 	Time time.Time  `json:"time"`
 	Zxid proto.Zxid `json:"zxid"` // its last
@@ -74,18 +74,35 @@ func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (ReplacedData, 
 	if err != nil {
 		return ReplacedData{}, err
 	}
+	k := ReplacedData{Zxid: last, Why: why, Committed: committed}
+	return s.keep(k, func(dirs []string) error { return s.fill(dirs, cut) })
+}
+
+// keepDamagedLog copies a log that is about to be truncated after transaction last, and returns the copy's path.
+func (s *Store) keepDamagedLog(path string, size int64, last proto.Zxid) (string, error) {
+	f := File{Name: filepath.Base(path), Path: path, Size: size}
+	k := ReplacedData{Zxid: last, Why: "a damaged log was truncated"}
+	k, err := s.keep(k, func(dirs []string) error { return s.share(f, dirs[len(dirs)-1], false) })
+	if k.Dirs == nil { // any other error is about older copies, which ExpireKept tries again
+		return "", err
+	}
+	return filepath.Join(k.Dirs[len(k.Dirs)-1], f.Name), nil
+}
+
+// keep records k in new directories, into which fill puts the files. If that fails, the result has no Dirs.
+func (s *Store) keep(k ReplacedData, fill func(dirs []string) error) (ReplacedData, error) {
 	s.purging.Lock()
 	defer s.purging.Unlock()
 	for _, live := range []string{s.snapDir, s.logDir} {
-		// A failure repeats in fill.
+		// A failure repeats in writeKept.
 		if info, err := s.fs.Stat(live); err == nil && s.fs.MkdirAll(filepath.Join(filepath.Dir(live), datadir.ReplacedDir), info.Perm) != nil {
 			s.fs.MkdirAll(filepath.Join(live, datadir.ReplacedDir), info.Perm)
 		}
 	}
-	now := time.Now().UTC()
-	k := ReplacedData{Time: now, Zxid: last, Why: why, Committed: committed, Dirs: s.keptDirs(hexName(now.Format("20060102T150405.000Z"), last))}
-	if err := s.fill(k, cut); err != nil {
-		return ReplacedData{Zxid: last}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", last, err), s.removeKept(k))
+	k.Time = time.Now().UTC()
+	k.Dirs = s.keptDirs(hexName(k.Time.Format("20060102T150405.000Z"), k.Zxid))
+	if err := s.writeKept(k, fill); err != nil {
+		return ReplacedData{Zxid: k.Zxid}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", k.Zxid, err), s.removeKept(k))
 	}
 	surplus := s.surplus(k)
 	if len(surplus) > 0 {
@@ -167,17 +184,11 @@ func (s *Store) keptDirs(name string) (dirs []string) {
 	return slices.Compact(dirs)
 }
 
-// fill gives k's directories the files that a recovery would read.
-func (s *Store) fill(k ReplacedData, cut proto.Zxid) error {
-	snapshots, _, err1 := s.snapshots()
-	logs, _, err2 := s.logs()
-	live, err3 := s.fs.Stat(s.snapDir)
-	if err := cmp.Or(err1, err2, err3); err != nil {
+// writeKept durably creates k's directories, its files and finally its note.
+func (s *Store) writeKept(k ReplacedData, fill func(dirs []string) error) error {
+	live, err := s.fs.Stat(s.snapDir)
+	if err != nil {
 		return err
-	}
-	snapshots = slices.DeleteFunc(snapshots, func(f File) bool { return !f.Usable || s.wasSkipped(f) })
-	if len(snapshots) == 0 {
-		return ErrNoSnapshot
 	}
 	for _, dir := range k.Dirs {
 		parent := filepath.Dir(dir)
@@ -191,8 +202,29 @@ func (s *Store) fill(k ReplacedData, cut proto.Zxid) error {
 			return err
 		}
 	}
-	base, logDir := snapshots[len(snapshots)-1], k.Dirs[len(k.Dirs)-1]
-	if err := s.share(base, k.Dirs[0], true); err != nil {
+	if err := fill(k.Dirs); err != nil {
+		return err
+	}
+	if err := s.fs.SyncDir(k.Dirs[len(k.Dirs)-1]); err != nil {
+		return err
+	}
+	note, _ := json.Marshal(k) // these types cannot fail
+	return vfs.WriteFileAtomic(s.fs, filepath.Join(k.Dirs[0], keptNote), append(note, '\n'))
+}
+
+// fill gives dirs the files that a recovery would read.
+func (s *Store) fill(dirs []string, cut proto.Zxid) error {
+	snapshots, _, err1 := s.snapshots()
+	logs, _, err2 := s.logs()
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	snapshots = slices.DeleteFunc(snapshots, func(f File) bool { return !f.Usable || s.wasSkipped(f) })
+	if len(snapshots) == 0 {
+		return ErrNoSnapshot
+	}
+	base, logDir := snapshots[len(snapshots)-1], dirs[len(dirs)-1]
+	if err := s.share(base, dirs[0], true); err != nil {
 		return err
 	}
 	for _, f := range (Plan{Logs: logs}).From(base.Zxid) {
@@ -201,11 +233,7 @@ func (s *Store) fill(k ReplacedData, cut proto.Zxid) error {
 			return err
 		}
 	}
-	note, _ := json.Marshal(k) // these types cannot fail
-	if err := s.fs.SyncDir(logDir); err != nil {
-		return err
-	}
-	return vfs.WriteFileAtomic(s.fs, filepath.Join(k.Dirs[0], keptNote), append(note, '\n'))
+	return nil
 }
 
 // share puts f into dir too. A hard link takes no time, and no room until f is purged.

@@ -56,6 +56,9 @@ type LogEnd struct {
 // can a crash explain that.
 func (e LogEnd) Damage() error { return e.damage }
 
+// MayHideEntries reports whether the torn bytes may hold whole transactions. That includes a tail too long to search.
+func (e LogEnd) MayHideEntries() bool { return e.damage != nil || e.TornBytes > tailWindow }
+
 // ReadLog calls each for every whole entry of a log file, in order, and returns how the
 // file ends. LogEnd describes a tail torn by a crash, which Apache's server also takes for
 // the end. Other damage is a *CorruptError. maxEntry bounds a payload's length (0 =

@@ -30,13 +30,31 @@ func (r *recovery) tidy() error {
 	if r.torn == nil {
 		return nil
 	}
-	t := r.torn
+	return r.truncateTorn()
+}
+
+// truncateTorn removes the torn tail. A power failure and a bad disk block can leave the same bytes, so
+// it first copies a log whose tail may hold transactions. The start does not depend on that copy.
+func (r *recovery) truncateTorn() error {
+	s, t := r.store, r.torn
+	text := "truncated the torn tail of the log: the server died during this write and never acknowledged it"
+	attrs := []any{"file", t.path, "offset", t.end.Offset, "bytes", t.end.TornBytes, "what", t.end.Torn, "last", r.out.LastZxid}
+	if t.end.MayHideEntries() {
+		text = "truncated the log at a damaged block: unless the power failed during this write, the discarded transactions may have been acknowledged. "
+		path, err := s.keepDamagedLog(t.path, t.end.Size, r.out.LastZxid)
+		if err != nil {
+			text += "Failed to save a copy of the log"
+			attrs = append(attrs, "err", err)
+		} else {
+			text += "A copy of the log is kept for a day"
+			attrs = append(attrs, "copy", path)
+		}
+	}
 	if err := s.truncateFile(t.path, t.end.Offset); err != nil {
 		return fmt.Errorf("storage: truncating the torn tail of %s: %w", t.path, err)
 	}
 	r.out.TornFile, r.out.TornOffset, r.out.TornBytes = t.path, t.end.Offset, t.end.TornBytes
-	s.log.Warn("truncated the torn tail of the log: the server died during this write and never acknowledged it",
-		"file", t.path, "offset", t.end.Offset, "bytes", t.end.TornBytes, "what", t.end.Torn, "last", r.out.LastZxid)
+	s.log.Warn(text, attrs...)
 	return nil
 }
 

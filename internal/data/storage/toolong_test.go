@@ -151,7 +151,7 @@ func TestDamagedLength(t *testing.T) {
 		}
 		putFile(m, "/d/log", edit(bytes.Clone(whole)))
 		_, err := ReadLog(m, "/d/log", 4000, func(Entry) error { return nil })
-		if damage := new(CorruptError); !errors.As(err, &damage) || strings.Contains(err.Error(), "empty the directory") {
+		if damage := new(CorruptError); !errors.As(err, &damage) || strings.Contains(err.Error(), "be wiped") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

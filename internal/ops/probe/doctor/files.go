@@ -107,8 +107,12 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
 				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")
 		case c.Torn != "" && i == len(checks)-1 && s.state() == "down": // a running server may be in a write
-			e.find(warning, "logs", s, "%s is torn at offset %d: %s", c.Path, c.Offset, c.Torn).
-				advise("After a crash, just start the server: that write was not acknowledged. If the file is a copy, copy it again.")
+			advice := "After a crash, just start the server: that write was not acknowledged. If the file is a copy, copy it again."
+			if c.MayHideEntries() {
+				advice = "Unless the power failed, transactions after that offset may have been acknowledged. " +
+					"The next start discards them, so check the disk, and first restore the file from a backup if you can."
+			}
+			e.find(warning, "logs", s, "%s is torn at offset %d: %s", c.Path, c.Offset, c.Torn).advise(advice)
 		}
 	}
 	return last
