@@ -144,7 +144,13 @@ func (b *backupFlags) openSource(ctx context.Context) (*past.Files, error) {
 	case b.named:
 		return openFiles(*b.from)
 	case b.server != "" || b.usesDefault:
-		return openDefaultFiles(ctx, cmp.Or(b.server, dial.DefaultServer), &b.settings)
+		addr := cmp.Or(b.server, dial.DefaultServer)
+		files, err := openDefaultFiles(ctx, addr, &b.settings)
+		if err == nil && !b.usesDefault {
+			err = useDefaultDir(ctx, files.DataDir, addr)
+			b.usesDefault = err == nil
+		}
+		return files, err
 	}
 	files, s, err := openLocalFiles(ctx, &b.settings)
 	if s != nil {

@@ -144,6 +144,9 @@ func (o *consoleFlags) takeDefaultFiles(ctx context.Context) error {
 	if err := attachLocalServer(ctx, e); err != nil {
 		return err
 	}
+	if e.From == config.DefaultDataDir(os.Getenv) {
+		announceDefaultDir(e.From)
+	}
 	if e.From != "" && o.Token == "" {
 		o.Token, o.TokenOnlyForFiles = rand.Text(), true
 	}

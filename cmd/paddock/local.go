@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"paddock/internal/config"
 	"paddock/internal/ops/history/past"
@@ -28,10 +29,12 @@ var etcDir = "/etc"
 
 const needsTLS = "the server has only a TLS port: give --tls-truststore and --tls-keystore"
 
-func findLocalServer() (*local.Server, error) {
+func findLocalServer() (*local.Server, error) { return local.Find(etcDir, programPath()) }
+
+func programPath() string {
 	program, _ := os.Executable() // without it, only the archive is not found
 	program, _ = filepath.EvalSymlinks(program)
-	return local.Find(etcDir, program)
+	return program
 }
 
 // useLocalServer finds the local server and announces it. Its error asks for the given flags.
@@ -63,6 +66,22 @@ func announceLocalServer(s *local.Server) {
 	fmt.Fprintln(os.Stderr, "paddock: using the local server:", s)
 }
 
+func announceDefaultDir(dir string) {
+	fmt.Fprintln(os.Stderr, "paddock: using the default data directory:", dir)
+}
+
+// useDefaultDir announces the default of --from. It fails if no server listens at addr and an installation
+// has data too, because dir may then be left over from a trial.
+func useDefaultDir(ctx context.Context, dir, addr string) error {
+	others := local.OtherSources(etcDir, programPath(), dir)
+	if len(others) > 0 && isClosed(ctx, addr) {
+		return fmt.Errorf("nothing is listening at %s, and several local servers have data; choose one with --from:\n  %s\n  %s",
+			addr, dir, strings.Join(others, "\n  "))
+	}
+	announceDefaultDir(dir)
+	return nil
+}
+
 // openDefaultFiles opens the default of --from, unless a server with other files runs at addr.
 func openDefaultFiles(ctx context.Context, addr string, settings *dial.Settings) (*past.Files, error) {
 	files, err := openFiles(config.DefaultDataDir(os.Getenv))
@@ -76,6 +95,9 @@ func openDefaultFiles(ctx context.Context, addr string, settings *dial.Settings)
 func openLocalFiles(ctx context.Context, settings *dial.Settings) (*past.Files, *local.Server, error) {
 	files, defaultErr := openDefaultFiles(ctx, dial.DefaultServer, settings)
 	if defaultErr == nil {
+		if err := useDefaultDir(ctx, files.DataDir, dial.DefaultServer); err != nil {
+			return nil, nil, err
+		}
 		if s, err := findLocalServer(); err == nil && !config.SameFile(s.DataDir, files.DataDir) {
 			printWarning(fmt.Sprintf("reading %s, the default of --from; for the running server, give --from %s", files, s.Source))
 		}

@@ -92,7 +92,18 @@ const (
 	packageConfig = "@/etc/zookeeper/zoo.cfg"
 	undoConfig    = "undo /config --since 10m"
 	foundLocal    = "using the local server: "
+	foundDefault  = "using the default data directory: @/home"
 )
+
+// wantChoiceOfSources checks that the commands that read files list both the default directory and the package.
+func (h *testHost) wantChoiceOfSources() {
+	h.t.Helper()
+	for line, status := range map[string]int{
+		"backup @/copy": 1, "backup @/copy --server localhost:2181": 1, "history /": 2, "get /config": 2, "diff / --since 0x1": 2,
+	} {
+		h.want(line, status, "choose one with --from", "\n  @/home", "\n  "+packageConfig)
+	}
+}
 
 func TestLookupAmongSeveralServers(t *testing.T) {
 	t.Parallel()
@@ -130,7 +141,8 @@ func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
 		packaged, _ := h.serve(packageConfig, "dataDir=@/a clientPort=2182 admin.serverPort=8082")
 		h.createAndDelete("", "plain-value")
 		h.createAndDelete("-server localhost:2182", "package-value")
-		h.want(undoConfig, 0, "1 created")
+		h.want(undoConfig, 0, foundDefault, "1 created")
+		h.want("history /config --data", 0, foundDefault, "plain-value", "for the running server, give --from "+packageConfig)
 		h.want("cli get /config", 0, "plain-value")
 		h.want("admin settings clientPort", 0, "clientPort=2181")
 		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181")
@@ -138,10 +150,13 @@ func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
 		for _, line := range []string{undoConfig, "admin set maxClientCnxns=7", "doctor"} {
 			h.want(line, 1, "several local servers", "a stopped one in @/home")
 		}
-		h.want("history /config --data", 0, "plain-value", "for the running server, give --from "+packageConfig)
+		h.wantChoiceOfSources()
 
 		// The package takes over the port, and the files of the plain server stay behind.
 		packaged.Stop(t, syscall.SIGTERM)
+		h.wantChoiceOfSources()
+		h.write(packageConfig, "dataDir=@/unused")
+		h.want("backup @/copy", 0, foundDefault)
 		h.serve(packageConfig, "dataDir=@/a clientPort=2181")
 		h.want("history /config --data", 0, "package-value")
 		h.want(undoConfig, 0, foundLocal+packageConfig)

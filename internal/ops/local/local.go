@@ -95,6 +95,23 @@ func Find(etc, program string) (*Server, error) {
 	return nil, errors.New(strings.Join(lines, "\n  "))
 }
 
+// OtherSources returns the zoo.cfg of each installation, running or not, that has data in another directory than dir.
+// A data directory that the caller may not read counts too. etc and program are as for Find.
+func OtherSources(etc, program, dir string) (sources []string) {
+	isSnapshot := func(f fs.DirEntry) bool { return strings.HasPrefix(f.Name(), datadir.SnapshotPrefix+".") }
+	for _, s := range installations(etc, program) {
+		other, err := s.dataDir()
+		if err != nil || config.SameFile(other, dir) {
+			continue
+		}
+		files, err := os.ReadDir(datadir.Files(other))
+		if errors.Is(err, fs.ErrPermission) || slices.ContainsFunc(files, isSnapshot) {
+			sources = append(sources, s.Source)
+		}
+	}
+	return sources
+}
+
 // installations returns a Server with a Source for each configuration file that exists, and for the default data directory.
 func installations(etc, program string) (all []*Server) {
 	add := func(s Server) {
@@ -141,16 +158,9 @@ func installations(etc, program string) (all []*Server) {
 // load completes s, and fails unless its server is running. A server locks the note in its data directory
 // while it runs, so the note ties the addresses to the files.
 func (s *Server) load() error {
-	dir := s.DataDir
-	if dir == "" {
-		text, err := os.ReadFile(s.Source)
-		if err != nil {
-			return err
-		}
-		dir = strings.TrimSpace(config.ParseKeys(string(text))["dataDir"])
-	}
-	if !filepath.IsAbs(dir) {
-		return errors.New("it has no absolute dataDir")
+	dir, err := s.dataDir()
+	if err != nil {
+		return err
 	}
 	if _, err := os.ReadFile(datadir.ServerNotePath(dir)); errors.Is(err, fs.ErrPermission) {
 		return err
@@ -165,6 +175,22 @@ func (s *Server) load() error {
 		s.Source = s.DataDir + "," + s.LogDir
 	}
 	return nil
+}
+
+// dataDir returns the data directory of an installation, which need not be running.
+func (s *Server) dataDir() (string, error) {
+	dir := s.DataDir
+	if dir == "" {
+		text, err := os.ReadFile(s.Source)
+		if err != nil {
+			return "", err
+		}
+		dir = strings.TrimSpace(config.ParseKeys(string(text))["dataDir"])
+	}
+	if !filepath.IsAbs(dir) {
+		return "", errors.New("it has no absolute dataDir")
+	}
+	return dir, nil
 }
 
 // hasPortOf reports whether s listens on the client port of cfg, which may be nil. A flag may have overridden it.
