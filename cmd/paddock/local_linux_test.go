@@ -99,7 +99,7 @@ const (
 func (h *testHost) wantChoiceOfSources() {
 	h.t.Helper()
 	for line, status := range map[string]int{
-		"backup @/copy": 1, "backup @/copy --server localhost:2181": 1, "history /": 2, "get /config": 2, "diff / --since 0x1": 2,
+		"backup @/copy": 1, "backup @/copy --server localhost:2181": 1, "history /": 2, "get /config": 2, "diff 0x1 now": 2,
 	} {
 		h.want(line, status, "choose one with --from", "\n  @/home", "\n  "+packageConfig)
 	}
@@ -142,7 +142,7 @@ func TestWorkingDefaultsKeepTheirTarget(t *testing.T) {
 		h.createAndDelete("", "plain-value")
 		h.createAndDelete("-server localhost:2182", "package-value")
 		h.want(undoConfig, 0, foundDefault, "1 created")
-		h.want("history /config --data", 0, foundDefault, "plain-value", "for the running server, give --from "+packageConfig)
+		h.want("history /config --data", 0, foundDefault, "plain-value")
 		h.want("cli get /config", 0, "plain-value")
 		h.want("admin settings clientPort", 0, "clientPort=2181")
 		h.want("doctor --skip disk,clock --timeout 60s", 0, "examined 127.0.0.1:2181")

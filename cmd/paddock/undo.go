@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
+	"paddock/internal/config"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/dial"
@@ -139,6 +140,9 @@ func (w *writeFlags) open(ctx context.Context, from string, since, until past.Mo
 	if err := checkSource(ctx, files, w.namedSource, c, &w.login, path); err != nil {
 		c.Close()
 		return nil, nil, plainInterrupt(err)
+	}
+	if !w.namedSource && from == config.DefaultDataDir(os.Getenv) {
+		announceDefaultDir(from)
 	}
 	return files, c, nil
 }

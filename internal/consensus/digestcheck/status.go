@@ -36,7 +36,7 @@ func (s Status) WithGapBefore(z proto.Zxid) Status {
 }
 
 // SuspectsGap reports whether s comes from WithGapBefore. The first comparison with a leader ends that, by setting Epoch.
-func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 }
+func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 && s.Zxid > 0 }
 
 // AdviceGap tells the operator what to do while Status.SuspectsGap.
 const AdviceGap = "Start all voters, so that a healthy one can lead. If none has the data, put the missing log back and restart this server; " +

@@ -79,6 +79,7 @@ func (c *replayCheck) checkLog(path string) LogCheck {
 		}
 		return err
 	}, nil)
+	c.lastLog = path
 	return check
 }
 

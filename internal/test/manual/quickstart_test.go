@@ -39,7 +39,7 @@ func TestQuickStart(t *testing.T) {
 		}
 		must(t, s.take(step{text: first[1] + "&", output: "…\n… msg=serving address=127.0.0.1:2181 …\n"}, false))
 		must(t, s.follow(page))
-		checkAuthor(t, strings.TrimSpace(s.output()))
+		checkAuthor(t, regexp.MustCompile(`http://\S+`).FindString(s.output()))
 	})
 }
 
