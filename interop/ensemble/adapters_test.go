@@ -34,16 +34,27 @@ const (
 	mayLoseRole
 )
 
-// A daemon is a JVM on a host of its own.
+// A daemon is a process on a host of its own.
 type daemon struct {
 	host    string
-	command string // the arguments of java
+	command string // the arguments of java, or an absolute path and its arguments
 	ready   string // a pattern for its log
 }
 
 const raisedMaxBuffer = "-Djute.maxbuffer=2000000"
 
 var applications = []application{dubbo, flink, hadoop, hbase, hdfs, kafka, solr, storm}
+
+const (
+	clickhouseServer = "/usr/sbin/clickhouse-server --config-file=config.xml"
+	clickhouseReady  = "Ready for connections"
+)
+
+// clickhouse is not in applications, because it has a test of its own: TestClickHouseReplication.
+var clickhouse = application{
+	name:    "clickhouse",
+	daemons: []daemon{{"ch1", clickhouseServer, clickhouseReady}, {"ch2", clickhouseServer, clickhouseReady}},
+}
 
 var dubbo = application{
 	name: "dubbo",

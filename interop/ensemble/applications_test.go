@@ -21,17 +21,16 @@ import (
 //
 // If the server under test is Apache's, the run is a control: sessions and failovers are only counted.
 func TestApplications(t *testing.T) {
-	names := strings.Fields(os.Getenv("APPLICATIONS"))
-	if len(names) == 0 {
-		t.Skip("this is run by interop/run applications")
-	}
-	for _, name := range names {
+	for _, name := range selectedApplications(t) {
+		if name == clickhouse.name {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			i := slices.IndexFunc(applications, func(app application) bool { return app.name == name })
 			if i < 0 {
 				t.Fatal("the application has no adapter")
 			}
-			s := newSite(t, applications[i])
+			s := newSite(t, applications[i], "AAA")
 			s.step("start", s.begin)
 			s.step("migration", s.migrate)
 			s.expectNoHarm(s.step("leader killed", s.killLeader))
@@ -44,6 +43,14 @@ func TestApplications(t *testing.T) {
 			}
 		})
 	}
+}
+
+func selectedApplications(t *testing.T) []string {
+	names := strings.Fields(os.Getenv("APPLICATIONS"))
+	if len(names) == 0 {
+		t.Skip("this is run by interop/run applications")
+	}
+	return names
 }
 
 // An outcome is what one step has cost the application.
@@ -118,14 +125,7 @@ func (s *site) settle() {
 
 func (s *site) begin() {
 	s.startAll()
-	for _, h := range s.hosts {
-		s.launch(h)
-	}
-	for _, h := range s.hosts {
-		s.waitFor(h.host+" is ready", func() bool { return h.logged(h.ready) > 0 })
-	}
-	s.launch(s.workload)
-	s.settle()
+	s.startApplication()
 	s.waitFor("the application has a leader", func() bool { return s.active() != nil && s.census() })
 	s.checkTimeout()
 }

@@ -27,7 +27,7 @@ type site struct {
 	sessions sessions
 }
 
-// A host runs one JVM, with a name, an address and a directory of its own.
+// A host runs one process, with a name, an address and a directory of its own.
 type host struct {
 	daemon
 	id   int              // in the lab
@@ -41,9 +41,9 @@ const siteDir = "/run/site"
 // sitePatience allows for the expiry of a session of 90 s, and for a takeover on a busy machine.
 const sitePatience = 5 * time.Minute
 
-// newSite prepares three of Apache's servers and the application's hosts, but starts nothing.
-func newSite(t *testing.T, app application) *site {
-	c := newCluster(t, "AAA", "")
+// newSite prepares the servers and the application's hosts, but starts nothing. See newCluster for kinds.
+func newSite(t *testing.T, app application, kinds string) *site {
+	c := newCluster(t, kinds, "")
 	if !c.lab.canCut() {
 		t.Fatal("the hosts need namespaces: run this as root, or allow namespaces for users")
 	}
@@ -64,6 +64,7 @@ func newSite(t *testing.T, app application) *site {
 	s.workload = &host{daemon: daemon{host: "client", command: "Client"}, id: 10}
 	for _, h := range s.allHosts() {
 		c.lab.add(h.id)
+		s.install(h)
 		names += fmt.Sprintf("%s %s\n", c.lab.addr(h.id), h.host)
 	}
 	must(t, os.WriteFile(filepath.Join(siteDir, "hosts"), []byte(names), 0o600))
@@ -90,28 +91,10 @@ func (app application) serverSettings() string {
 	return app.zooCfg + "\n4lw.commands.whitelist=" + strings.TrimSuffix("cons,dump,mntr,"+app.words, ",")
 }
 
-// launch starts the JVM of a host in a copy of the application's directory; it does not wait.
-func (s *site) launch(h *host) {
-	dir := h.file("")
-	must(s.t, os.CopyFS(dir, os.DirFS("../applications/common")))
-	must(s.t, os.CopyFS(dir, os.DirFS("../applications/"+s.app.name)))
-	jars, err := os.ReadFile(filepath.Join(os.Getenv("INTEROP_OUT"), s.app.name+".classpath"))
-	must(s.t, err)
-
-	// With process ids of its own, a host takes the JVM's children with it, such as Storm's workers.
-	ownHost := []string{"unshare", "--uts", "--pid", "--kill-child", "--mount-proc"}
-	java := []string{"sh", "-c", `hostname "$0" && exec java "$@"`, h.host}
-	args := s.lab.within(h.id, slices.Concat(ownHost, java, strings.Fields(h.command)))
-	options := fmt.Sprintf("@%[1]s/jvm.options -Duser.home=%[1]s -Djava.io.tmpdir=%[1]s %s", dir, s.app.maxBuffer)
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "JDK_JAVA_OPTIONS="+options, "CLASSPATH="+dir+":"+string(jars))
-	if s.app.variable != "" {
-		cmd.Env = append(cmd.Env, s.app.variable+"="+strings.Join(s.addrs(), ","))
-	}
-	h.proc, err = process.StartLogged(cmd, h.file("log"))
-	must(s.t, err)
-	s.note("start %s", h.host)
+// install gives a host a copy of the application's directory.
+func (s *site) install(h *host) {
+	must(s.t, os.CopyFS(h.file(""), os.DirFS("../applications/common")))
+	must(s.t, os.CopyFS(h.file(""), os.DirFS("../applications/"+s.app.name)))
 	s.t.Cleanup(func() {
 		h.kill()
 		if s.t.Failed() {
@@ -119,6 +102,59 @@ func (s *site) launch(h *host) {
 			s.t.Logf("--- %s, last lines of its log\n%s", h.host, strings.Join(lines[max(0, len(lines)-15):], "\n"))
 		}
 	})
+}
+
+// startApplication starts the daemons and the workload, and waits for the first units.
+func (s *site) startApplication() {
+	s.t.Helper()
+	s.startHosts(s.hosts...)
+	s.launch(s.workload)
+	s.settle()
+}
+
+// startHosts starts the hosts together, and waits until they are ready.
+func (s *site) startHosts(hosts ...*host) {
+	s.t.Helper()
+	before := map[*host]int{}
+	for _, h := range hosts {
+		before[h] = h.logged(h.ready)
+		s.launch(h)
+	}
+	for _, h := range hosts {
+		s.waitFor(h.host+" is ready", func() bool { return h.logged(h.ready) > before[h] })
+	}
+}
+
+// launch starts the process of a host; it does not wait.
+func (s *site) launch(h *host) {
+	dir := h.file("")
+	jars, err := os.ReadFile(filepath.Join(os.Getenv("INTEROP_OUT"), s.app.name+".classpath"))
+	must(s.t, err)
+	args := strings.Fields(h.command)
+	if !filepath.IsAbs(args[0]) {
+		args = slices.Insert(args, 0, "java")
+	}
+	options := fmt.Sprintf("@%[1]s/jvm.options -Duser.home=%[1]s -Djava.io.tmpdir=%[1]s %s", dir, s.app.maxBuffer)
+	cmd := s.commandOn(h, args...)
+	cmd.Env = append(cmd.Env, "JDK_JAVA_OPTIONS="+options, "CLASSPATH="+dir+":"+string(jars))
+	if s.app.variable != "" {
+		cmd.Env = append(cmd.Env, s.app.variable+"="+strings.Join(s.addrs(), ","))
+	}
+	h.proc, err = process.StartLogged(cmd, h.file("log"))
+	must(s.t, err)
+	s.note("start %s", h.host)
+}
+
+// commandOn returns a command that runs with the host's network, name and directory.
+func (s *site) commandOn(h *host, args ...string) *exec.Cmd {
+	// With process ids of its own, a host takes the JVM's children with it, such as Storm's workers.
+	ownHost := []string{"unshare", "--uts", "--pid", "--kill-child", "--mount-proc"}
+	named := []string{"sh", "-c", `hostname "$0" && mount --bind ` + siteDir + `/hosts /etc/hosts && exec "$@"`, h.host}
+	args = s.lab.within(h.id, slices.Concat(ownHost, named, args))
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = h.file("")
+	cmd.Env = append(os.Environ(), "HOSTNAME="+h.host)
+	return cmd
 }
 
 // waitFor waits for a condition. It fails the test if a process has ended by itself.
@@ -164,6 +200,14 @@ func (s *site) logged(patterns ...string) (n int) {
 // units returns the units of work in one of the workload's files; see Workload.java.
 func (s *site) units(file string) []string { return strings.Fields(s.workload.read(file)) }
 
+// requestLedgers asks the workload to create more topics, collections or tables; see Ledgers.java.
+func (s *site) requestLedgers(names ...string) {
+	text := s.workload.read("requested") + strings.Join(names, "\n") + "\n"
+	next := s.workload.file("requested.next")
+	must(s.t, os.WriteFile(next, []byte(text), 0o600))
+	must(s.t, os.Rename(next, s.workload.file("requested")))
+}
+
 // work waits until the application has acknowledged some more units.
 func (s *site) work() {
 	s.t.Helper()
@@ -184,9 +228,10 @@ func (s *site) checkWork() {
 	must(s.t, os.RemoveAll(s.workload.file("stored")))
 	must(s.t, os.WriteFile(s.workload.file("question"), nil, 0o600))
 	s.waitFor("the application shows all acknowledged work", func() bool {
-		stored := s.units("stored")
+		stored := slices.Sorted(slices.Values(s.units("stored")))
 		missing = slices.DeleteFunc(slices.Clone(acknowledged), func(unit string) bool {
-			return slices.Contains(stored, unit)
+			_, found := slices.BinarySearch(stored, unit)
+			return found
 		})
 		return len(missing) == 0
 	})
