@@ -12,6 +12,8 @@ type application struct {
 	name     string
 	daemons  []daemon
 	variable string // of the environment, if one names the servers
+	chroot   string // created before the daemons start
+	ledgers  string // the workload class that extends Ledgers, if there is one
 
 	// What docs/operate/applications.md asks of the servers.
 	zooCfg    string
@@ -54,6 +56,7 @@ const (
 var clickhouse = application{
 	name:    "clickhouse",
 	daemons: []daemon{{"ch1", clickhouseServer, clickhouseReady}, {"ch2", clickhouseServer, clickhouseReady}},
+	ledgers: "Client",
 }
 
 var dubbo = application{
@@ -145,6 +148,18 @@ var kafka = application{
 	leads:   "successfully elected as the controller",
 }
 
+const chrootBroker = broker + " --override zookeeper.connect=zk1:21810,zk2:21810,zk3:21810/kafka"
+
+var kafkaInChroot = application{
+	name: "kafka",
+	daemons: []daemon{
+		{"broker1", chrootBroker + " --override broker.id=1", brokerReady},
+		{"broker2", chrootBroker + " --override broker.id=2", brokerReady},
+	},
+	chroot:  "/kafka",
+	ledgers: "Topics",
+}
+
 const solrNode = "-Djetty.port=8983 -Dsolr.solr.home=. -Dsolr.install.dir=/run/site/shared Node"
 
 var solr = application{
@@ -159,6 +174,18 @@ var solr = application{
 	timeout:   30 * time.Second,
 	leads:     "Starting to work on the main queue",
 	recovers:  []string{"I am the new leader", "Starting recovery process"},
+}
+
+const chrootSolrNode = "-DzkHost=zk1:21810,zk2:21810,zk3:21810/solr " + solrNode
+
+var solrInChroot = application{
+	name: "solr",
+	daemons: []daemon{
+		{"solr1", "-Dhost=solr1 " + chrootSolrNode, "The node serves"},
+		{"solr2", "-Dhost=solr2 " + chrootSolrNode, "The node serves"},
+	},
+	chroot:  "/solr",
+	ledgers: "Indexes",
 }
 
 const (

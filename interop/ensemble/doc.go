@@ -13,11 +13,12 @@
 //	verdict_test.go    checks that every server has each acknowledged write once, that
 //	                   trees and digests are equal, and that no session was lost
 //
-// TestApplications runs real applications on an ensemble:
+// TestApplications, TestClickHouseReplication and TestApplicationRecovery run real applications on an ensemble:
 //
 //	adapters_test.go   says how to start each application, and how to read its logs
 //	site_test.go       runs the application's daemons and its workload, and checks the work
 //	census_test.go     counts the application's sessions
+//	operator_test.go   runs the commands of docs/operate/recover-application.md
 //
 // The other files are scenarios. Run them with `interop/run ensemble`, which lists their requirements.
 // Plain `go test` tests only the checks.

@@ -25,6 +25,8 @@ type site struct {
 	hosts    []*host // the daemons
 	workload *host
 	sessions sessions
+
+	forfeited []string // acknowledged units that the manual says are lost
 }
 
 // A host runs one process, with a name, an address and a directory of its own.
@@ -61,7 +63,7 @@ func newSite(t *testing.T, app application, kinds string) *site {
 	for i, d := range app.daemons {
 		s.hosts = append(s.hosts, &host{daemon: d, id: 11 + i})
 	}
-	s.workload = &host{daemon: daemon{host: "client", command: "Client"}, id: 10}
+	s.workload = &host{daemon: daemon{host: "client", command: "Client", ready: "The workload runs"}, id: 10}
 	for _, h := range s.allHosts() {
 		c.lab.add(h.id)
 		s.install(h)
@@ -231,7 +233,7 @@ func (s *site) checkWork() {
 		stored := slices.Sorted(slices.Values(s.units("stored")))
 		missing = slices.DeleteFunc(slices.Clone(acknowledged), func(unit string) bool {
 			_, found := slices.BinarySearch(stored, unit)
-			return found
+			return found || slices.Contains(s.forfeited, unit)
 		})
 		return len(missing) == 0
 	})

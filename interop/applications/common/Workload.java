@@ -19,6 +19,7 @@ public abstract class Workload {
     /** All hosts of the application share this directory. */
     static final Path SHARED = Path.of("/run/site/shared");
 
+    private static final Path ATTEMPTED = Path.of("attempted");
     private static final long PAUSE_MS = 500;
 
     /** Does one unit, and returns once the application has acknowledged all its parts. */
@@ -28,8 +29,10 @@ public abstract class Workload {
     abstract Collection<String> stored() throws Exception;
 
     final void run() throws Exception {
-        for (int n = 1; ; n++) {
+        System.out.println("The workload runs.");
+        for (int n = lines(ATTEMPTED).size() + 1; ; n++) {
             String unit = "unit" + n;
+            append(ATTEMPTED, unit);
             try {
                 perform(unit);
                 append(Path.of("acknowledged"), unit);
@@ -50,6 +53,11 @@ public abstract class Workload {
         } catch (Exception e) {
             e.printStackTrace(); // the question stays, so there is another try
         }
+    }
+
+    /** A restarted workload must not repeat its setup, which could hide a loss. */
+    static boolean isFirstStart() {
+        return !Files.exists(ATTEMPTED);
     }
 
     static void append(Path file, String line) throws IOException {

@@ -26,8 +26,10 @@ public class Client extends Workload {
 
     Client(Connection connection) throws Exception {
         admin = connection.getAdmin();
-        var family = ColumnFamilyDescriptorBuilder.of(FAMILY);
-        admin.createTable(TableDescriptorBuilder.newBuilder(LEDGER).setColumnFamily(family).build());
+        if (isFirstStart()) {
+            var family = ColumnFamilyDescriptorBuilder.of(FAMILY);
+            admin.createTable(TableDescriptorBuilder.newBuilder(LEDGER).setColumnFamily(family).build());
+        }
         table = connection.getTable(LEDGER);
     }
 

@@ -11,7 +11,7 @@ import org.apache.hadoop.util.ExitUtil;
 
 /**
  * A Node runs a NameNode and its failover controller (ZKFC) in one JVM, so killing it resembles a host crash.
- * With the argument "format" it creates the file system. Otherwise it copies the other NameNode's image.
+ * On its first start, it creates the file system if the argument is "format", or else copies the other NameNode's image.
  */
 public class Node {
     private static final Path FORMATTED = Workload.SHARED.resolve("formatted");
@@ -25,7 +25,9 @@ public class Node {
         Files.createDirectories(Path.of("webapps/hdfs"));
         Files.createDirectories(Path.of("webapps/static"));
 
-        if (args.length > 0 && args[0].equals("format")) {
+        if (Files.exists(Path.of("data/dfs/name/current"))) {
+            NameNode.createNameNode(new String[0], new HdfsConfiguration());
+        } else if (args.length > 0 && args[0].equals("format")) {
             startFirst();
         } else {
             startSecond();

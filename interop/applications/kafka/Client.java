@@ -17,7 +17,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** A unit is a record on both brokers, and a new topic, which the controller keeps in ZooKeeper. */
 public class Client extends Workload {
-    private static final Map<String, Object> CONFIG = Map.of("bootstrap.servers", "broker1:9092,broker2:9092");
+    static final Map<String, Object> CONFIG = Map.of("bootstrap.servers", "broker1:9092,broker2:9092");
     private static final TopicPartition LEDGER = new TopicPartition("ledger", 0);
 
     private final Admin admin = Admin.create(CONFIG);
@@ -45,16 +45,21 @@ public class Client extends Workload {
 
     @Override
     Collection<String> stored() throws Exception {
+        Set<String> units = consume(LEDGER);
+        units.retainAll(admin.listTopics().names().get());
+        return units;
+    }
+
+    static Set<String> consume(TopicPartition partition) {
         Set<String> units = new HashSet<>();
         try (var consumer = new KafkaConsumer<>(CONFIG, new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(List.of(LEDGER));
-            consumer.seek(LEDGER, 0);
-            long end = consumer.endOffsets(List.of(LEDGER)).get(LEDGER);
-            while (consumer.position(LEDGER) < end) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 0);
+            long end = consumer.endOffsets(List.of(partition)).get(partition);
+            while (consumer.position(partition) < end) {
                 consumer.poll(Duration.ofSeconds(1)).forEach(record -> units.add(record.value()));
             }
         }
-        units.retainAll(admin.listTopics().names().get());
         return units;
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import javax.servlet.DispatcherType;
 import org.apache.solr.common.util.EnvUtils;
@@ -15,6 +17,7 @@ import org.eclipse.jetty.servlet.ServletContextHandler;
 /** A Node serves Solr in Jetty. The distribution, which has files for that, is not among Maven's artifacts. */
 public class Node {
     public static void main(String[] args) throws Exception {
+        Files.createDirectories(Path.of("cores"));
         Server server = new Server();
         HttpConfiguration http = new HttpConfiguration();
         var connector =
@@ -25,6 +28,7 @@ public class Node {
         var context = new ServletContextHandler(server, "/solr");
         context.addEventListener(new CoreContainerProvider());
         context.addFilter(SolrDispatchFilter.class, "/*", EnumSet.of(DispatcherType.REQUEST));
+        server.setStopAtShutdown(true);
         server.start();
         System.out.println("The node serves.");
         server.join();

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package ensemble
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"paddock/internal/test/servertest/process"
+)
+
+const runbookPage = "../../docs/operate/recover-application.md"
+
+// stopTimeout is how long systemd waits by default before it kills a service.
+const stopTimeout = 90 * time.Second
+
+// An operator runs the commands of the runbook on a site.
+type operator struct {
+	*site
+	values  []string // pairs of an example on the page and its replacement
+	culprit string   // the session to choose when undo asks
+}
+
+// A runbookStep is a command, the hosts in its prompt, and its output if the page shows any.
+type runbookStep struct {
+	hosts           []string
+	command, output string
+}
+
+var (
+	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
+	promptLine   = regexp.MustCompile(`^([\w,]+)\$ (.*)`)
+)
+
+// runbookSteps returns the steps under a heading of the page.
+func runbookSteps(page, heading string) (steps []runbookStep) {
+	_, section, _ := strings.Cut(page, "\n### "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	for _, block := range consoleBlock.FindAllStringSubmatch(section, -1) {
+		for line := range strings.Lines(block[1]) {
+			if m := promptLine.FindStringSubmatch(line); m != nil {
+				steps = append(steps, runbookStep{hosts: strings.Split(m[1], ","), command: m[2]})
+			} else {
+				steps[len(steps)-1].output += line
+			}
+		}
+	}
+	return steps
+}
+
+func (o *operator) follow(heading string) {
+	o.t.Helper()
+	steps := runbookSteps(textOf(o.t, runbookPage), heading)
+	if len(steps) == 0 {
+		o.t.Fatalf("the page has no steps under %q", heading)
+	}
+	for _, step := range steps {
+		o.take(step)
+	}
+}
+
+func (o *operator) take(step runbookStep) {
+	o.t.Helper()
+	var hosts []*host
+	for _, name := range step.hosts {
+		hosts = append(hosts, o.hostNamed(name))
+	}
+	if words := strings.Fields(step.command); words[0] == "systemctl" {
+		o.systemctl(words[1], hosts...)
+		return
+	}
+	for _, h := range hosts {
+		if step.output == "" {
+			o.run(h, step.command)
+			continue
+		}
+		want := o.localize(h, step.output)
+		// The page shows output only for queries, which a reader can repeat.
+		o.waitFor(fmt.Sprintf("%s prints %q", step.command, want), func() bool {
+			return o.run(h, step.command) == want
+		})
+	}
+}
+
+func (o *operator) hostNamed(name string) *host {
+	o.t.Helper()
+	switch name {
+	case "zk1":
+		return o.at(1).host()
+	case "leader":
+		return o.awaitLeader().host()
+	}
+	hosts := o.allHosts()
+	i := slices.IndexFunc(hosts, func(h *host) bool { return h.host == name })
+	if i < 0 {
+		o.t.Fatalf("the site has no host %s", name)
+	}
+	return hosts[i]
+}
+
+// host returns a host with the server's network and directory.
+func (s *server) host() *host {
+	return &host{daemon: daemon{host: filepath.Base(s.dir)}, id: s.id}
+}
+
+// localize replaces the page's example paths, addresses and values with those of the site.
+func (o *operator) localize(h *host, text string) string {
+	program, server := paddock.command(o.t)[0], o.at(1).addr()
+	return strings.NewReplacer(append([]string{
+		"paddock cli ", program + " cli -server " + server + " ",
+		"paddock ", program + " ",
+		"localhost:2181", server,
+		"PASSWORD", "secret",
+		"/etc/zookeeper/zoo.cfg", h.file("zoo.cfg"),
+		"/var/lib/kafka", h.file("topics"),
+		"/var/lib/clickhouse", h.file("clickhouse"),
+		"/var/lib/hadoop-hdfs", h.file("data"),
+		"/var/solr/data", h.file("cores"),
+		"/mnt/backup", filepath.Join(siteDir, "shared"),
+	}, o.values...)...).Replace(text)
+}
+
+// run runs a shell command, answers undo's questions, and returns the output. The command must succeed.
+func (o *operator) run(h *host, command string) string {
+	o.t.Helper()
+	cmd := o.commandOn(h, "bash", "-e", "-o", "pipefail", "-c", o.localize(h, command))
+	input, err := cmd.StdinPipe()
+	must(o.t, err)
+	must(o.t, os.RemoveAll(h.file("output")))
+	proc, err := process.StartLogged(cmd, h.file("output"))
+	must(o.t, err)
+	defer proc.Kill()
+
+	answers := map[string]string{"Revert which sessions?": o.culprit, "Continue?": "y"}
+	o.waitFor(command+" exits on "+h.host, func() bool {
+		for question, answer := range answers {
+			if strings.Contains(h.read("output"), question) {
+				fmt.Fprintln(input, answer)
+				delete(answers, question)
+			}
+		}
+		return proc.Exited()
+	})
+	output, status := h.read("output"), proc.Wait(o.t)
+	o.note("output:\n%s", output)
+	if status != 0 {
+		o.t.Fatalf("%s$ %s\n%s(exit status %d)", h.host, command, output, status)
+	}
+	return output
+}
+
+// systemctl stands in for systemd. Each host has one service, so its name does not matter.
+func (o *operator) systemctl(verb string, hosts ...*host) {
+	o.t.Helper()
+	switch verb {
+	case "start":
+		o.startHosts(hosts...)
+	case "stop":
+		o.stopHosts(hosts...)
+	case "restart":
+		o.stopHosts(hosts...)
+		o.startHosts(hosts...)
+	default:
+		o.t.Fatalf("systemctl %s is not supported", verb)
+	}
+}
+
+func (o *operator) stopHosts(hosts ...*host) {
+	for _, h := range hosts {
+		o.note("stop %s", h.host)
+		h.terminate()
+	}
+	deadline := time.Now().Add(stopTimeout)
+	for _, h := range hosts {
+		for h.proc != nil && !h.proc.Exited() && time.Now().Before(deadline) {
+			time.Sleep(100 * time.Millisecond)
+		}
+		h.kill()
+	}
+}
+
+// terminate sends SIGTERM to the daemon, if it is running. Its parent, unshare, does not forward signals.
+func (h *host) terminate() {
+	if h.proc == nil || h.proc.Exited() {
+		return
+	}
+	children, _ := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", h.proc.Pid()))
+	pid, err := strconv.Atoi(strings.TrimSpace(string(children)))
+	if err == nil {
+		syscall.Kill(pid, syscall.SIGTERM)
+	}
+}
