@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { config, put } from './fixture.js';
-import { eventually, freePort, out, shell, startConsole } from './servers.js';
+import { eventually, freePort, out, session, shell, startConsole } from './servers.js';
 
 /** @param {import('./browser.js').Tab} tab */
 function rowsOf(tab) {
@@ -139,6 +139,33 @@ export const tests = {
     assert.equal(await valueOf('/pay/busy'), '0');
     await tab.page.goto('about:blank');
     await stop();
+  },
+
+  async 'Undo deletions asks whose changes to revert, and names lost ephemeral znodes'(tab, { address, cli }) {
+    await put(address, { '/broker/topics/orders': 'live', '/broker/commands/drop-orders': '' });
+    const application = await session(address, 'delete /broker/commands/drop-orders', 'create -e /broker/controller');
+    await cli('-auth', 'digest:bob:password', 'deleteall', '/broker');
+
+    await tab.visit('history/broker');
+    await tab.press('Undo deletions');
+    await tab.press('Preview');
+    await tab.shows(tab.dialog, /4 deletions by session[^]*1 deletion by session[^]*drop-orders/);
+    await tab.glance('undo-sessions');
+    await tab.press('Preview');
+    await tab.shows(tab.dialog, 'Select at least one session');
+    await tab.field('All 2 sessions').check();
+    await tab.press('Preview');
+    await tab.shows(tab.dialog, '5 znodes to create');
+    await tab.press('Back');
+    await tab.field('All 2 sessions').uncheck();
+    await tab.dialog.getByLabel('4 deletions').check();
+    await tab.press('Preview');
+    await tab.shows(tab.dialog, '4 znodes to create', 'may need a restart', '/broker/controller');
+    await tab.glance('undo-ephemerals');
+    await tab.confirm('Restore');
+    assert.equal(String(await cli('get', '/broker/topics/orders')).trim(), 'live');
+    await assert.rejects(cli('stat', '/broker/commands/drop-orders'));
+    await application.close();
   },
 
   async 'history has the name given with the token, and Undo keeps later changes'(tab, { address, cli }) {

@@ -749,7 +749,7 @@ paths:
       tags: [history]
       summary: The last changes of a subtree, the newest first. It needs --from.
       description: |
-        This route, the next three and the parameter `at` show a znode only if the caller may read it by its ACL then and
+        The routes of the history and the parameter `at` show a znode only if the caller may read it by its ACL then and
         its ACL now. They answer 404 NotCovered if the files lack a moment.
       parameters:
         - $ref: "#/components/parameters/ensemble"
@@ -792,6 +792,22 @@ paths:
                   value: { $ref: "#/components/schemas/ValueDiff" }
                   acl: { $ref: "#/components/schemas/ValueDiff" }
         default: { $ref: "#/components/responses/Error" }
+  /api/v1/history/undo-sessions:
+    get:
+      operationId: listUndoSessions
+      tags: [history]
+      summary: The sessions whose changes an undo would revert. 404 NothingDeleted if there are no such changes.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/path"
+        - { name: since, in: query, required: true, schema: { $ref: "#/components/schemas/Moment" } }
+        - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
+        - { name: values, in: query, description: Also count changes of values., schema: { type: boolean } }
+      responses:
+        "200":
+          description: The sessions.
+          content: { application/json: { schema: { $ref: "#/components/schemas/UndoSessions" } } }
+        default: { $ref: "#/components/responses/Error" }
   /api/v1/history/undo:
     post:
       operationId: undoDeletions
@@ -810,6 +826,7 @@ paths:
                 since: { $ref: "#/components/schemas/Moment" }
                 until: { $ref: "#/components/schemas/Moment" }
                 session: { type: string }
+                sessions: { type: array, minItems: 1, description: Only the changes of these sessions., items: { type: string } }
                 values: { type: boolean, description: "Also take back changes of values, as --values does. 409 Differs if all were changed again." }
                 merge: { type: boolean, description: "With values: take a change out of a value whose other parts were changed later." }
                 dryRun: { type: boolean }
@@ -1463,6 +1480,30 @@ components:
               diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values that undo or restore replaces
         warnings: { type: array, items: { type: string } }
         fingerprint: { type: string }
+        notes: { type: array, description: "What is left to do after an undo, such as restarting the owners of deleted ephemeral znodes.", items: { type: string } }
+    UndoSessions:
+      type: object
+      required: [sessions, total]
+      properties:
+        total: { type: integer }
+        sessions:
+          type: array
+          description: The first 200, with the most deletions first. The author is that of the last change, as in HistoryPage.
+          items:
+            type: object
+            required: [session, deletions, valueChanges, first, last, paths, morePaths]
+            properties:
+              session: { type: string }
+              user: { type: string }
+              address: { type: string }
+              login: { type: string }
+              loginAddress: { type: string }
+              deletions: { type: integer }
+              valueChanges: { type: integer }
+              first: { type: string, format: date-time }
+              last: { type: string, format: date-time }
+              paths: { type: array, description: The first three topmost paths., items: { type: string } }
+              morePaths: { type: integer, description: The number of other topmost paths. }
     HistoryPage:
       type: object
       required: [changes, warnings]

@@ -6,35 +6,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
+	"paddock/proto"
 	"paddock/zk"
 )
 
 // Undo plans to bring back the deleted znodes that q selects and that the session could read at their deletion.
 // With values it also plans to take back the changes of values that the session could read. For merge, see undo.Options.
-func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool) (*undo.Plan, error) {
-	find, nothing := undo.Deleted, undo.ErrNothingDeleted
-	if values {
-		find, nothing = undo.Changed, undo.ErrNothingChanged
-	}
-	root := q.Path
-	q.Path = r.abs(root)
-	var target *undo.Target
-	err := r.archive.alone(ctx, func() (err error) {
-		target, err = find(ctx, r.files, q)
-		return err
-	})
-	if err == nil {
-		err = r.restrict(ctx, target)
-	}
-	if errors.Is(err, undo.ErrNothingDeleted) {
-		return nil, fmt.Errorf("%w at or below %s in that time, among the znodes that you may read", nothing, root)
-	} else if err != nil {
+// Any sessions narrow q further.
+func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool, sessions ...proto.SessionID) (*undo.Plan, error) {
+	target, err := r.undoTarget(ctx, q, values, sessions)
+	if err != nil {
 		return nil, err
 	}
-	target.Below(r.client.Chroot())
 	options := undo.Options{Digests: r.rights.Digests, Old: r.rights.Old, NoFlags: true, Merge: merge}
 	plan, err := undo.NewPlan(ctx, r.client, target, options)
 	if err != nil {
@@ -46,18 +33,70 @@ func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool) (*u
 		}
 	}
 	r.Warnings = append(r.Warnings, plan.Warnings()...)
+	plan.Notes = append(plan.Notes, restartAdvice(target)...)
 	return plan, nil
+}
+
+// UndoSessions returns the sessions whose changes Undo would revert.
+func (r *Reader) UndoSessions(ctx context.Context, q past.Query, values bool) ([]undo.Session, past.Authors, error) {
+	target, err := r.undoTarget(ctx, q, values, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	authors, err := r.files.Authors(r.Clients)
+	return target.Sessions(), authors, err
+}
+
+func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool, sessions []proto.SessionID) (*undo.Target, error) {
+	find, nothing := undo.Deleted, undo.ErrNothingDeleted
+	if values {
+		find, nothing = undo.Changed, undo.ErrNothingChanged
+	}
+	root := q.Path
+	q.Path = r.abs(root)
+	var target *undo.Target
+	err := r.archive.alone(ctx, func() (err error) {
+		target, err = find(ctx, r.files, q, sessions...)
+		return err
+	})
+	if target == nil {
+		return nil, err
+	}
+	err = r.restrict(ctx, target)
+	target.Below(r.client.Chroot())
+	if errors.Is(err, undo.ErrNothingDeleted) {
+		err = fmt.Errorf("%w at or below %s in that time, among the znodes that you may read", nothing, root)
+		for _, advice := range restartAdvice(target) {
+			err = fmt.Errorf("%w; %s", err, advice)
+		}
+	}
+	return target, err
+}
+
+// restartAdvice returns a note on the owners of lost ephemeral znodes, if there are any.
+func restartAdvice(target *undo.Target) []string {
+	const maxOwners = 5
+	owners := target.LostEphemerals()
+	if len(owners) == 0 {
+		return nil
+	}
+	var names []string
+	for _, s := range owners[:min(len(owners), maxOwners)] {
+		names = append(names, fmt.Sprintf("session %s (%s)", s.ID, s.Where()))
+	}
+	if len(owners) > maxOwners {
+		names = append(names, fmt.Sprintf("and %d more", len(owners)-maxOwners))
+	}
+	return []string{undo.RestartAdvice + ": " + strings.Join(names, ", ")}
 }
 
 func (r *Reader) restrict(ctx context.Context, target *undo.Target) error {
 	var paths []string
-	droppedThen, err := target.Restrict(func(at string, list []zk.ACL) bool {
+	// Even an empty target needs the second pass, for its ephemeral znodes. That pass repeats the error.
+	droppedThen, _ := target.Restrict(func(at string, list []zk.ACL) bool {
 		paths = append(paths, at)
 		return r.allows(list)
 	})
-	if err != nil {
-		return err
-	}
 	refused := map[string]bool{}
 	if err := r.askServer(ctx, refused, paths...); err != nil {
 		return err

@@ -30,6 +30,7 @@ func Routes() []api.Route {
 		{Pattern: "GET /api/v1/export", Serve: atPath(exportSubtree), Kind: api.Long},
 		{Pattern: "GET /api/v1/history", Serve: atPath(listHistory), Kind: api.Long},
 		{Pattern: "GET /api/v1/history/diff", Serve: atPath(showChange), Kind: api.Long},
+		{Pattern: "GET /api/v1/history/undo-sessions", Serve: atPath(listUndoSessions), Kind: api.Long},
 		{Pattern: "POST /api/v1/znode", Serve: withBody(create), Writes: true},
 		{Pattern: "PUT /api/v1/znode", Serve: withBody(save), Writes: true, MaxBody: 4 * value.MaxUnpacked},
 		{Pattern: "PUT /api/v1/acl", Serve: withBody(saveACL), Writes: true},

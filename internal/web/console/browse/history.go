@@ -64,17 +64,29 @@ type historyPage struct {
 
 type historyEntry struct {
 	point
-	Op      string `json:"op"`
-	Path    string `json:"path"`
-	Label   string `json:"label"`
-	Size    int    `json:"size"`
-	Cause   string `json:"cause,omitempty"`
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	Label string `json:"label"`
+	Size  int    `json:"size"`
+	Cause string `json:"cause,omitempty"`
+	author
+}
+
+type author struct {
 	Session string `json:"session,omitempty"`
 	User    string `json:"user,omitempty"`
 	Address string `json:"address,omitempty"`
 
 	Login        string `json:"login,omitempty"`
 	LoginAddress string `json:"loginAddress,omitempty"`
+}
+
+func authorOf(session int64, by past.Author) author {
+	a := author{User: by.User, Address: by.Address, Login: by.Caller.Login, LoginAddress: by.Caller.Address}
+	if session != 0 {
+		a.Session = proto.SessionID(session).String()
+	}
+	return a
 }
 
 // filter reads the parameters that narrow a list by kind, author and path.
@@ -130,10 +142,7 @@ func listHistory(r request, root string) error {
 	for _, e := range found.Entries {
 		entry := historyEntry{
 			point: pointOf(e.Point), Op: string(e.Op), Path: e.Path, Label: value.Label(path.Base(e.Path)), Size: e.Size, Cause: e.Cause(),
-			User: e.Author.User, Address: e.Author.Address, Login: e.Author.Caller.Login, LoginAddress: e.Author.Caller.Address,
-		}
-		if e.Session != 0 {
-			entry.Session = proto.SessionID(e.Session).String()
+			author: authorOf(e.Session, e.Author),
 		}
 		page.Changes = append(page.Changes, entry)
 	}

@@ -33,6 +33,7 @@ type report struct {
 	Total    int      `json:"total"`
 	Changes  []change `json:"changes"`
 	Warnings []string `json:"warnings"`
+	Notes    []string `json:"notes,omitempty"`
 
 	counts map[subtree.Action]int
 	sum    hash.Hash

@@ -6,35 +6,61 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"strings"
 
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
+	"paddock/proto"
 	"paddock/zk"
 )
 
 type undoing struct {
 	selection
 	consent
-	Values bool `json:"values"`
-	Merge  bool `json:"merge"`
+	Values   bool     `json:"values"`
+	Merge    bool     `json:"merge"`
+	Sessions []string `json:"sessions"`
+}
+
+func (s selection) parseUndo() (past.Query, error) {
+	if err := undo.CheckPath(s.Path); err != nil {
+		return past.Query{}, badRequest(err)
+	}
+	q, err := s.parse()
+	if err == nil && q.Since.IsLatest() {
+		return q, api.BadRequest("since must name a moment in the past")
+	}
+	return q, err
+}
+
+// sessionIDs rejects an empty list, which must not be taken for all sessions.
+func (b *undoing) sessionIDs() ([]proto.SessionID, error) {
+	if b.Sessions == nil {
+		return nil, nil
+	}
+	ids, err := undo.ParseSessions(strings.Join(b.Sessions, ","))
+	if err != nil {
+		return nil, api.BadRequest("sessions must list one or more ids such as 0x1000a2b")
+	}
+	return ids, nil
 }
 
 func undoChanges(r request, b *undoing) error {
-	q, err1 := b.parse()
-	history, err2 := r.history()
-	if err := cmp.Or(badRequest(undo.CheckPath(b.Path)), err1, err2); err != nil {
+	q, err1 := b.parseUndo()
+	sessions, err2 := b.sessionIDs()
+	history, err3 := r.history()
+	if err := cmp.Or(err1, err2, err3); err != nil {
 		return err
 	}
-	if q.Since.IsLatest() {
-		return api.BadRequest("since must name a moment in the past")
-	}
-	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge)
+	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge, sessions...)
 	if err != nil {
 		return refusal(err)
 	}
 	p := newReport(history.Warnings...)
+	p.Notes = plan.Notes
 	for _, c := range plan.Changes() {
 		if c.Action == subtree.Set {
 			present, planned := plan.Replaced(c.Path)

@@ -9,6 +9,7 @@ import { badge, button } from '../ui/controls.js';
 import { icon } from '../ui/icons.js';
 import { pathText } from '../ui/path.js';
 import { load } from '../ui/states.js';
+import { authorOf, shownLogin } from './author.js';
 import { changeDetails, kindBadge, operations } from './change.js';
 import { addressWith } from './filters.js';
 import { undoACL, undoDeletion, undoTransaction } from './undo.js';
@@ -72,19 +73,6 @@ function commonPath(changes) {
 /** @param {Change[]} changes */
 function countsOf(changes) {
   return [...Map.groupBy(changes, ({ op }) => op)].map(([op, ofKind]) => `${count(ofKind.length)} ${operations[op][0]}`).join(', ');
-}
-
-/** @param {Change} change */
-function authorOf({ login, loginAddress, user, address, session }) {
-  const [name, place] = loginAddress ? [login && shownLogin(login), loginAddress] : [user, address];
-  if (!name && !place) return session && h('span', { class: 'muted' }, `session ${session}`);
-  const way = login?.startsWith('token:') ? ' with the console’s token' : ' in the console'; // such a name proves nothing
-  return [name, h('span', { class: name && 'muted' }, name && place && ' at ', place), loginAddress && h('span', { class: 'hint' }, way)];
-}
-
-/** @param {string} login */
-function shownLogin(login) {
-  return login.replace(/^token:/, '');
 }
 
 /**

@@ -12,11 +12,13 @@ import { shortPath } from '../ui/path.js';
 import { planStep } from '../ui/plan.js';
 import { notice } from '../ui/states.js';
 import { momentHint, momentOf } from './moment.js';
+import { sessionsStep } from './sessions.js';
 
 /** @import { Filter } from './filters.js' */
+/** @typedef {{path: string, since: string, until?: string, session?: string, sessions?: string[], values?: boolean}} Selection */
 
 /**
- * @param {{path: string, since: string, until?: string, session?: string, values?: boolean}} selection
+ * @param {Selection} selection
  * @param {AbortSignal} open
  * @param {() => unknown} [done]
  */
@@ -42,8 +44,21 @@ export function undoDeletions({ path, until, session, ...filter }) {
       field('Deleted since', since, momentHint),
       values.element,
     ],
-    action: { label: 'Preview', run: (open) => preview({ path, since: momentOf(since.value), until, session, values: values.input.checked }, open) },
+    action: { label: 'Preview', run: (open) => chooseSessions({ path, since: momentOf(since.value), until, session, values: values.input.checked }, open) },
   });
+}
+
+/**
+ * Asks whose changes to revert if there is a choice, and then shows the preview.
+ * @param {Selection} selection
+ * @param {AbortSignal} open
+ */
+async function chooseSessions(selection, open) {
+  const { path, since, until, session, values } = selection;
+  if (session) return preview(selection, open);
+  const found = await call('get', '/api/v1/history/undo-sessions', { query: { path, since, until, values }, signal: open });
+  if (found.total > 1) return sessionsStep(found, (sessions, signal) => preview({ ...selection, sessions }, signal));
+  return preview({ ...selection, session: found.sessions[0]?.session }, open); // another session may delete more meanwhile
 }
 
 /**

@@ -23,7 +23,7 @@ function show(path) {
 }
 
 function countersBox() {
-  return checkbox('Keep sequence counters; otherwise numbers may repeat', { checked: true });
+  return checkbox('Keep sequence counters; repeated numbers can lose data', { checked: true });
 }
 
 /** Returns the fields that copy and import share. */

@@ -29,7 +29,7 @@ const actions = /** @type {const} */ ({
  * @returns {Promise<Step>}
  */
 export async function planStep(job, signal, news) {
-  const { summary, warnings, changes, total, fingerprint } = await job.send({ dryRun: true }, signal);
+  const { summary, warnings, notes = [], changes, total, fingerprint } = await job.send({ dryRun: true }, signal);
 
   /** @param {AbortSignal} open */
   async function run(open) {
@@ -47,7 +47,7 @@ export async function planStep(job, signal, news) {
     content: [
       news && notice('warning', news),
       h('p', {}, h('strong', {}, sentence(summary))),
-      warnings.map((warning) => notice('warning', sentence(warning))),
+      [...warnings, ...notes].map((warning) => notice('warning', sentence(warning))),
       total > 0 && changeList(changes, total),
       changes.flatMap((change) => change.diff && [total > 1 && h('h3', { class: 'path' }, change.path), diff(change.diff, `Change to ${change.path}`)]),
     ].flat(),

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Who made a change.
+
+import { h } from '../lib/dom.js';
+
+/** @import { Change } from './change.js' */
+
+/** @param {Partial<Change>} change */
+export function authorOf({ login, loginAddress, user, address, session }) {
+  const [name, place] = loginAddress ? [login && shownLogin(login), loginAddress] : [user, address];
+  if (!name && !place) return session && h('span', { class: 'muted' }, `session ${session}`);
+  const way = login?.startsWith('token:') ? ' with the console’s token' : ' in the console'; // such a name proves nothing
+  return [name, h('span', { class: name && 'muted' }, name && place && ' at ', place), loginAddress && h('span', { class: 'hint' }, way)];
+}
+
+/** @param {string} login */
+export function shownLogin(login) {
+  return login.replace(/^token:/, '');
+}
