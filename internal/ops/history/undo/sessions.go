@@ -47,7 +47,7 @@ func (t *Target) Sessions() []Session { return t.changes.sessions(t.chroot) }
 func (t *Target) LostEphemerals() []Session { return t.lost.sessions(t.chroot) }
 
 // RestartAdvice introduces the result of [Target.LostEphemerals].
-const RestartAdvice = "ephemeral znodes were deleted by other sessions and cannot be restored, so their owners may need a restart"
+const RestartAdvice = "ephemeral znodes were deleted by other sessions and cannot be restored, so their owners may need a restart after the recovery"
 
 // Running returns the sessions that own ephemeral znodes in the subtree that p rolls back.
 func (p *Plan) Running() []Session { return p.running.sessions("") }
