@@ -18,6 +18,7 @@ import (
 // asides play the advice that the pages give in a sentence, without a block. The ensemble runs, and zk2 leads.
 var asides = map[string]func(d *drill){
 	"undo --values":                undoValues,
+	"undo --session":               undoOneSession,
 	"restore --keep-new":           keepNewZnodes,
 	"restore --to again":           repeatRestore,
 	"a leader without the history": handOverBeforeRestore,
@@ -39,6 +40,13 @@ const checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/d
 func undoValues(d *drill) {
 	d.spoilConfig()
 	d.do("zk1$ paddock undo /config --values --since BEFORE" + asShop + "…\n" + checkKeptConfig)
+}
+
+func undoOneSession(d *drill) {
+	d.values["SESSION"] = d.deleteConfig()
+	d.do("zk1$ paddock history /config --session SESSION --from /etc/zookeeper/zoo.cfg\n" +
+		"… op=delete path=/config/db …\n… op=delete path=/config …")
+	d.do("zk1$ paddock undo /config --since 1h --session SESSION" + asShop + "2 created, …\n" + checkConfig)
 }
 
 func keepNewZnodes(d *drill) {

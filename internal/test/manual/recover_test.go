@@ -120,8 +120,8 @@ func (d *drill) failWhileWriting(command string) *writer {
 	return w
 }
 
-func deleteZnodes(d *drill, heading string) {
-	d.startHosts()
+// deleteConfig deletes one znode on purpose, and then all of /config in another session, whose ID it returns.
+func (d *drill) deleteConfig() string {
 	d.do(createConfig)
 	d.write()
 	d.do(cli + "create /config/finished-job\n…\n" + cli + "delete /config/finished-job")
@@ -131,7 +131,12 @@ func deleteZnodes(d *drill, heading string) {
 		d.do("zk1$ paddock history /config --from /etc/zookeeper/zoo.cfg\n…")
 		return deletion.MatchString(d.shell.output())
 	})
-	d.values["0x100000a3f2c0007"] = deletion.FindStringSubmatch(d.shell.output())[1]
+	return deletion.FindStringSubmatch(d.shell.output())[1]
+}
+
+func deleteZnodes(d *drill, heading string) {
+	d.startHosts()
+	d.values["0x100000a3f2c0007"] = d.deleteConfig()
 	d.followWhileWriting(heading)
 	d.do(checkConfig)
 }
