@@ -28,6 +28,7 @@ type operator struct {
 	*site
 	values  []string // pairs of an example on the page and its replacement
 	culprit string   // the session to choose when undo asks
+	stale   *host    // if set, this daemon is ready before those that start with it
 }
 
 // A runbookStep is a command, the hosts in its prompt, and its output if the page shows any.
@@ -163,6 +164,10 @@ func (o *operator) systemctl(verb string, hosts ...*host) {
 	o.t.Helper()
 	switch verb {
 	case "start":
+		if hosts[0] == o.stale {
+			o.startHosts(o.stale)
+			hosts = hosts[1:]
+		}
 		o.startHosts(hosts...)
 	case "stop":
 		o.stopHosts(hosts...)

@@ -184,8 +184,10 @@ func advance(o *operator) {
 	o.work()
 }
 
+// advanceKafka makes the broker with the older log start first. Otherwise luck could elect the right leader.
 func advanceKafka(o *operator) {
 	advance(o)
+	o.stale = o.hosts[0]
 	_, id, _ := strings.Cut(o.hosts[1].read("topics/refunds-0/partition.metadata"), "topic_id: ")
 	o.values = append(o.values, "TOPIC_ID", strings.TrimSpace(id))
 }
