@@ -54,6 +54,8 @@ type Config struct {
 	JuteMaxBufferExtra    int64 // room on top of it for what the server itself adds; = JuteMaxBuffer unless set
 	LargeRequestMaxBytes  int64 // sum of all large requests in flight
 	LargeRequestThreshold int64 // a request above it counts as large; <= 0 switches the limit off
+	MultiReadMaxOps       int   // <= 0 is no limit
+	MultiReadMaxBytes     int64 // of data and child names in a response; <= 0 leaves only the response limit
 
 	// Storage.
 	SnapCount             int           // transactions between snapshots; each server takes between half and all of it

@@ -4,6 +4,7 @@ package config
 
 import (
 	"cmp"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -176,6 +177,10 @@ func standaloneTable() []section {
 				doc: "Maximum total bytes of in-flight large requests."},
 			{key: "largeRequestThreshold", live: true, kind: size, def: "-1", lo: any32, bind: func(c *Config) any { return &c.LargeRequestThreshold },
 				doc: "Size in bytes at which a request counts as large; 0 or less is off."},
+			{key: "multiRead.maxOps", kind: number, def: "0", lo: any32, bind: func(c *Config) any { return &c.MultiReadMaxOps },
+				doc: "Maximum operations in a multiRead; 0 or less is no limit."},
+			{key: "multiRead.maxResponseBytes", kind: size, def: "0", lo: any32, hi: math.MaxInt64, bind: func(c *Config) any { return &c.MultiReadMaxBytes },
+				doc: "Maximum bytes of data and child names in a multiRead response. With 0 or less, only the [response limit](../operate/sizing.md#requests-and-responses) applies."},
 			{key: LimitPrefix + "*", live: true, kind: text,
 				doc: "paddock only. A [rate or connection limit](../operate/applications.md#rate-limits-and-connection-limits) for a subtree or an identity, such as `limit.billing=path:/billing writes=500`."},
 			{key: "globalOutstandingLimit", live: true, kind: number, def: "1000", lo: 1, bind: func(c *Config) any { return &c.GlobalOutstandingLimit },

@@ -47,6 +47,7 @@ func laterTable() []section {
 				doc: "Version of HTTP inside TLS."},
 			{key: "jmx.log4j.disable", why: "there is no JMX here", doc: "JMX beans of the log."},
 			{key: "audit.impl.class", why: "a Java class cannot be loaded", off: "org.apache.zookeeper.audit.Slf4jAuditLogger", doc: "The writer of the audit log."},
+			{key: "kerberos.shutdownTimeoutMs", why: "there is no Java login thread to wait for", doc: "Time to wait for the ticket renewal thread at shutdown."},
 			{key: "root.logger", why: "log.level and log.toFile replace it", doc: "Set by the scripts of older releases."},
 			{key: "tracelog.dir", why: "there is no trace log here", doc: "Set by the scripts of older releases."},
 			{key: "tracelog.file", why: "there is no trace log here", doc: "Set by the scripts of older releases."},

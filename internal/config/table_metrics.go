@@ -89,7 +89,7 @@ func metricsTable() []section {
 		{key: "ssl.ciphersuites", kind: list, bind: func(c *Config) any { return &c.Metrics.Stores.CipherSuites },
 			doc: "Cipher suites. Default: Go's defaults."},
 	},
-		keyStoreRows("ssl.keyStore", func(c *Config) *tlsconf.Store { return &c.Metrics.Stores.KeyStore }),
+		keyStoreRows("ssl.keyStore", ownKeys, func(c *Config) *tlsconf.Store { return &c.Metrics.Stores.KeyStore }),
 		storeRows("ssl.trustStore", "the trusted certificates", func(c *Config) *tlsconf.Store { return &c.Metrics.Stores.TrustStore }))
 	for i := range rows {
 		rows[i].key, rows[i].spell = "metricsProvider."+rows[i].key, fileOnly

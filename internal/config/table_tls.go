@@ -35,8 +35,12 @@ func clientStoreRows() []row {
 // tlsRows returns the keys that the client port and the quorum ports have in common.
 func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []row {
 	rows := slices.Concat(
-		keyStoreRows("keyStore", func(c *Config) *tlsconf.Store { return &of(c).KeyStore }),
+		keyStoreRows("keyStore", ownKeys, func(c *Config) *tlsconf.Store { return &of(c).KeyStore }),
 		storeRows("trustStore", "the trusted certificates", func(c *Config) *tlsconf.Store { return &of(c).TrustStore }),
+		keyStoreRows("client.keyStore", "the key and certificates for "+rolesLink("outgoing connections"),
+			func(c *Config) *tlsconf.Store { return &of(c).ClientKeyStore }),
+		storeRows("server.trustStore", "the certificates trusted for "+rolesLink("incoming connections"),
+			func(c *Config) *tlsconf.Store { return &of(c).ServerTrustStore }),
 		[]row{
 			{key: "protocol", bind: func(c *Config) any { return &of(c).Protocol },
 				doc: "The only TLS version allowed, unless `enabledProtocols` is set."},
@@ -67,8 +71,14 @@ func tlsRows(prefix, hostChecks string, of func(*Config) *tlsconf.Settings) []ro
 	return rows
 }
 
-func keyStoreRows(name string, of func(*Config) *tlsconf.Store) []row {
-	return append(storeRows(name, "the private key and its certificates", of),
+const ownKeys = "the private key and its certificates"
+
+func rolesLink(text string) string {
+	return "[" + text + "](../security/certificates.md#separate-stores-for-each-role)"
+}
+
+func keyStoreRows(name, content string, of func(*Config) *tlsconf.Store) []row {
+	return append(storeRows(name, content, of),
 		row{key: name + ".certificatePath", bind: func(c *Config) any { return &of(c).CertificatePath },
 			doc: "PEM file with the certificates, if `location` has [only the key](../security/certificates.md#key-and-certificate-in-two-files)."})
 }

@@ -11,6 +11,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/data/storage"
 	"paddock/internal/request/pipeline"
+	"paddock/internal/request/query"
 	"paddock/internal/security/acl"
 	"paddock/internal/server/replica"
 	"paddock/internal/sys/memlimit"
@@ -60,7 +61,10 @@ func quickReplay(cfg *config.Config) storage.Backlog {
 
 // outLimit bounds the bytes queued for a client that does not read. It leaves room for the
 // replies to one burst of the largest reads.
-func outLimit(cfg *config.Config) int { return max(64<<20, 8*int(cfg.JuteMaxBuffer)) }
+func outLimit(cfg *config.Config) int {
+	multiRead := min(cfg.MultiReadMaxBytes, 1<<30, math.MaxInt/outShares)
+	return max(64<<20, 8*int(cfg.JuteMaxBuffer), int(multiRead))
+}
 
 // maxBatch bounds the bytes of a multiRead in Keeper's form, in a process that may use so much memory.
 // The server holds two such requests at most, each with a table that may be as large.
@@ -101,6 +105,7 @@ func pipelineOptions(cfg *config.Config, log *slog.Logger, authority *acl.Author
 			ThrottleStale:   cfg.RequestThrottle.DropStale && cfg.RequestThrottle.StaleConnectionCheck,
 			ThrottleLate:    cfg.RequestThrottle.DropStale && cfg.RequestThrottle.StaleLatencyCheck,
 			ThrottledOpWait: cfg.ThrottledOpWaitTime, LargeThreshold: int(cfg.LargeRequestThreshold), LargeMax: cfg.LargeRequestMaxBytes},
+		MultiRead:       query.MultiLimits{Ops: cfg.MultiReadMaxOps, PayloadBytes: cfg.MultiReadMaxBytes},
 		SlowRequest:     cfg.SlowRequest,
 		Rules:           cfg.Limits,
 		AuthDelayMax:    cfg.AuthFailureMaxDelay,

@@ -56,18 +56,25 @@ func Load(cfg *config.Config, security Security, log *slog.Logger) (c *Set, refu
 	if set := cfg.Admin; !set.Enabled {
 		c.Admin.Err = errors.New("admin.enableServer is false, so its stores are not loaded")
 	} else if set.ForceHTTPS || set.PortUnification {
-		stores := cfg.QuorumTLS                   // as in Apache's server
-		stores.ClientHostnameVerification = false // an operator's certificate names no host
-		stores.Member = false                     // no member dials this port
-		if stores.ClientAuth = "none"; set.NeedClientAuth {
-			stores.ClientAuth = "need"
-		}
-		c.Admin.Certs, c.Admin.Err = security.LoadCerts(stores, log)
+		c.Admin.Certs, c.Admin.Err = security.LoadCerts(adminTLS(cfg), log)
 	}
 	if _, secure := cfg.MetricsAddrs(); secure != "" {
 		c.Metrics.Certs, c.Metrics.Err = security.LoadCerts(cfg.Metrics.TLS(), log)
 	}
 	return c, refusals
+}
+
+// adminTLS returns the admin server's settings. As in Apache's server, it uses only the common quorum stores.
+func adminTLS(cfg *config.Config) tlsconf.Settings {
+	stores := cfg.QuorumTLS
+	stores.ClientKeyStore, stores.ServerTrustStore = tlsconf.Store{}, tlsconf.Store{}
+	stores.ClientHostnameVerification = false // an operator's certificate names no host
+	stores.Member = false                     // no member dials this port
+	stores.ClientAuth = "none"
+	if cfg.Admin.NeedClientAuth {
+		stores.ClientAuth = "need"
+	}
+	return stores
 }
 
 // Close ends the reloads of stores and the renewals of tickets.

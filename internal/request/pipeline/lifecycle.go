@@ -33,7 +33,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	p.budget = reply.NewBudget(int64(opt.OutSum))
 	p.sizeInput()
 	p.reads = query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxBatch: opt.MaxBatch,
-		MaxMulti: int64(opt.OutLimit)}
+		MaxMulti: int64(opt.OutLimit), MultiRead: opt.MultiRead}
 	p.clients.set = map[*Client]struct{}{}
 	p.flight.opening = map[int64]*request{}
 	p.admission.init(&opt)

@@ -21,6 +21,7 @@ import (
 	"paddock/internal/config/limit"
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/meter"
+	"paddock/internal/request/query"
 	"paddock/internal/security/acl"
 	"paddock/internal/security/sasl"
 	"paddock/proto"
@@ -62,9 +63,11 @@ type Options struct {
 	MaxRecord     int  // bytes of the largest buffer or string in a request
 
 	Limits
-	Rules    []limit.Rule // limits by subtree or identity
-	OutLimit int          // bytes that may wait for one client, and of the reply to Apache's multiRead; 0 is no limit
-	OutSum   int          // bytes of large replies for all clients together, and as many of requests; likewise
+	Rules     []limit.Rule // limits by subtree or identity
+	MultiRead query.MultiLimits
+
+	OutLimit int // bytes that may wait for one client, and of the reply to Apache's multiRead; 0 is no limit
+	OutSum   int // bytes of large replies for all clients together, and as many of requests; likewise
 
 	ContainerPeriod  time.Duration // between sweeps for containers and TTL znodes
 	ContainerMax     int           // removals a minute

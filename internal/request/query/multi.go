@@ -32,19 +32,35 @@ type Step struct {
 	acl  []proto.ACL
 }
 
+// MultiLimits are the operator's limits on a multiRead in Apache's form. Zero or less means no limit.
+type MultiLimits struct {
+	Ops int
+	// PayloadBytes counts as Apache's server does: data, and child names with their length fields.
+	PayloadBytes int64
+}
+
 // Multi answers a multiRead. Each step has its own result, and all show the same zxid.
 func Multi(r *Read, steps []Step, out []byte) ([]byte, proto.Code) {
+	limits := r.MultiRead
+	if limits.Ops > 0 && len(steps) > limits.Ops {
+		return out, proto.ErrBadArguments
+	}
 	v, size := r.View, int64(len(steps))*statBytes
+	var payload int64
 	for i := range steps {
 		if s := &steps[i]; !jute.IsNull(s.Path) {
 			if s.node = v.Find(s.Path); s.node != 0 {
 				built, _ := s.Part.size(v, s.node)
 				size, s.acl = size+built, v.ACL(s.node)
+				payload += built
+				if s.Part == ChildrenPart {
+					payload -= 4 // the field with the number of children
+				}
 			}
 		}
 	}
 	switch {
-	case r.MaxMulti > 0 && size > r.MaxMulti:
+	case r.MaxMulti > 0 && size > r.MaxMulti, limits.PayloadBytes > 0 && payload > limits.PayloadBytes:
 		return reply.AppendMultiHeader(out, proto.MultiEnd), proto.ErrBadArguments
 	case !r.fits(size):
 		return out, ErrMemory

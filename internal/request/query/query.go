@@ -36,9 +36,10 @@ type Server struct {
 	ACL       *acl.Authority
 	Watches   *watch.Table
 	Room      WatchRoom
-	MaxRecord int          // bytes of a buffer or string in a request
-	MaxBatch  int          // bytes of the request of a Batch
-	MaxMulti  int64        // bytes of the reply to a multiRead in Apache's form; 0 means no limit
+	MaxRecord int   // bytes of a buffer or string in a request
+	MaxBatch  int   // bytes of the request of a Batch
+	MaxMulti  int64 // bytes of the reply to a multiRead in Apache's form; 0 means no limit
+	MultiRead MultiLimits
 	Bytes     *meter.Keyed // read, by top znode; may be nil
 }
 

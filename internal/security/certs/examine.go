@@ -36,8 +36,10 @@ func Examine(ctx context.Context, settings tlsconf.Settings, dns Resolver) ([]De
 	}
 	s.resolver = dns
 	var problems []Problem
-	for _, err := range s.stores.Load().skipped {
-		problems = append(problems, Problem{Text: err.Error(), Advice: "The server leaves this entry out. Remove it if no peer needs it."})
+	for _, st := range s.stores.Load().all() {
+		for _, err := range st.skipped {
+			problems = append(problems, Problem{Text: err.Error(), Advice: "The server leaves this entry out. Remove it if no peer needs it."})
+		}
 	}
 	return s.deadlines(time.Now()), append(problems, s.rehearse(ctx)...), nil
 }
@@ -47,11 +49,11 @@ func (s *Source) rehearse(ctx context.Context) (problems []Problem) {
 	if s.settings.Role == tlsconf.Client {
 		return nil
 	}
-	add := func(certain bool, err error, who, advice string) {
+	add := func(use purpose, certain bool, err error, who, advice string) {
 		if err == nil {
 			return
 		}
-		p := Problem{fmt.Sprintf("%s: %s: %v", s.settings.Describe("keyStore", s.settings.KeyStore), who, err), advice, certain}
+		p := Problem{fmt.Sprintf("%s: %s: %v", s.stores.Load().of(use).files.Keys, who, err), advice, certain}
 		if !slices.Contains(problems, p) {
 			problems = append(problems, p)
 		}
@@ -63,11 +65,11 @@ func (s *Source) rehearse(ctx context.Context) (problems []Problem) {
 	for _, host := range hosts {
 		atClient, atServer, err := s.shakeHands(ctx, host)
 		if err != nil {
-			add(true, err, "no handshake succeeds", "Enable a cipher suite for the kind of the key in "+s.settings.Key("ciphersuites")+".")
+			add(asServer, true, err, "no handshake succeeds", "Enable a cipher suite for the kind of the key in "+s.settings.Key("ciphersuites")+".")
 			continue
 		}
 		if !s.settings.Member {
-			add(false, checkOwnChain(atClient), "clients will refuse it", adviceIssue)
+			add(asServer, false, checkOwnChain(atClient), "clients will refuse it", adviceIssue)
 			continue
 		}
 		s.judgeAsMember(ctx, host, atClient, atServer, add)
@@ -88,17 +90,17 @@ func checkOwnChain(cs tls.ConnectionState) error {
 }
 
 // judgeAsMember takes the other members to have the same settings and the same trust store.
-func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atServer tls.ConnectionState, add func(bool, error, string, string)) {
+func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atServer tls.ConnectionState, add func(purpose, bool, error, string, string)) {
 	set, st := &s.settings, s.stores.Load()
 	checkTrust := func(sent []*x509.Certificate, p purpose) [][]*x509.Certificate {
-		chains, err := st.trust.verify(sent, p, time.Now())
+		chains, err := st.of(p).trust.verify(sent, p, time.Now())
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
-			add(false, err, "the own "+set.Describe("trustStore", set.TrustStore)+" refuses it",
+			add(p, false, err, "the own "+st.of(p).files.Trust.String()+" refuses it",
 				"Members with this trust store refuse the server. Add its authority there, or the missing issuers to the key store.")
 		} else if err != nil {
-			add(true, err, "the other members will refuse it", adviceIssue)
+			add(p, true, err, "the other members will refuse it", adviceIssue)
 		} else {
-			add(false, s.revocation.check(ctx, chains), "the other members will refuse it",
+			add(p, false, s.revocation.check(ctx, chains), "the other members will refuse it",
 				"Issue a certificate whose status they can get, or turn off "+set.Key("crl")+" and "+set.Key("ocsp")+".")
 		}
 		return chains
@@ -107,7 +109,7 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 	checkNames := set.HostnameVerification && host != ""
 	if checkNames {
 		err := s.verifyHostOf(ctx, atClient.PeerCertificates[0], chains, host)
-		add(true, err, "members that dial this server will refuse it",
+		add(asServer, true, err, "members that dial this server will refuse it",
 			"Issue a certificate that names the host, or set "+set.Key("hostnameVerification")+"=false on all members.")
 		checkNames = err == nil // the next check would repeat it
 	}
@@ -116,11 +118,11 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 	}
 	sent := atServer.PeerCertificates
 	if len(sent) == 0 { // the trust store has none of its issuers
-		sent = st.choose(asClient, time.Now(), nil)[0].chain
+		sent = st.client.choose(asClient, time.Now(), nil)[0].chain
 	}
 	chains = checkTrust(sent, asClient)
 	if checkNames && set.ClientHostnameVerification {
-		add(false, s.checkOwnAddress(ctx, sent[0], chains, host), "members that this server dials will refuse it",
+		add(asClient, false, s.checkOwnAddress(ctx, sent[0], chains, host), "members that this server dials will refuse it",
 			"Add the address to the certificate, or give it reverse DNS with "+set.Key("allowReverseDnsLookup")+"=true, or set "+
 				set.Key("clientHostnameVerification")+"=false on all members.")
 	}
@@ -148,7 +150,7 @@ func (s *Source) shakeHands(ctx context.Context, host string) (atClient, atServe
 	defer cancel()
 	st, dialling, accepting := s.stores.Load(), s.Client(host), s.template.Clone()
 	dialling.VerifyConnection = nil
-	accepting.Certificates, accepting.ClientCAs = st.serverCertificates(time.Now()), st.trust.names
+	accepting.Certificates, accepting.ClientCAs = st.server.serverCertificates(time.Now()), st.client.trust.names
 	accepting.ClientAuth, accepting.SessionTicketsDisabled = tls.RequestClientCert, true
 	near, far := net.Pipe()
 	defer near.Close()

@@ -27,6 +27,7 @@ const (
 type Deadline struct {
 	Cert *x509.Certificate
 	Kind Kind
+	File string // of the key store for Own, and otherwise of the trust store
 }
 
 // A Kind says where a certificate comes from.
@@ -79,26 +80,29 @@ func (u *inUse) add(chain []*x509.Certificate, now time.Time) (isNew bool) {
 
 // deadlines returns the watched certificates, the earliest first.
 func (s *Source) deadlines(now time.Time) (list []Deadline) {
-	st, role := s.stores.Load(), s.settings.Role
-	var keys []*ownKey
-	if role != tlsconf.Client {
-		keys = st.choose(asServer, now, nil)
-	}
-	if role == tlsconf.Client || role == tlsconf.Quorum {
-		keys = append(keys, st.choose(asClient, now, nil)...)
-	}
-	if len(keys) > 0 {
-		first := slices.MinFunc(keys, func(a, b *ownKey) int { return a.first.NotAfter.Compare(b.first.NotAfter) }).first
-		list = append(list, Deadline{first, Own})
-	}
-	if role == tlsconf.Client || role == tlsconf.Quorum || s.template.ClientAuth != tls.NoClientCert {
-		list = append(list, s.used.deadlines(st.trust, now)...)
+	set, role := s.stores.Load(), s.settings.Role
+	dials := role == tlsconf.Client || role == tlsconf.Quorum
+	for _, st := range set.all() {
+		var keys []*ownKey
+		if st == set.server && role != tlsconf.Client {
+			keys = st.choose(asServer, now, nil)
+		}
+		if st == set.client && dials {
+			keys = append(keys, st.choose(asClient, now, nil)...)
+		}
+		if len(keys) > 0 {
+			first := slices.MinFunc(keys, func(a, b *ownKey) int { return a.first.NotAfter.Compare(b.first.NotAfter) }).first
+			list = append(list, Deadline{first, Own, st.files.Keys.CertificateFile()})
+		}
+		if dials || s.template.ClientAuth != tls.NoClientCert {
+			list = append(list, s.used.deadlines(st.trust, st.files.Trust.Location, now)...)
+		}
 	}
 	slices.SortStableFunc(list, func(a, b Deadline) int { return a.Cert.NotAfter.Compare(b.Cert.NotAfter) })
 	return list
 }
 
-func (u *inUse) deadlines(t *trust, now time.Time) (list []Deadline) {
+func (u *inUse) deadlines(t *trust, file string, now time.Time) (list []Deadline) {
 	latest, authorities := map[string]*x509.Certificate{}, 0
 	for _, cert := range t.certs {
 		if old := latest[holder(cert)]; old == nil || cert.NotAfter.After(old.NotAfter) {
@@ -112,12 +116,12 @@ func (u *inUse) deadlines(t *trust, now time.Time) (list []Deadline) {
 	defer u.mu.Unlock()
 	for _, cert := range t.certs {
 		if h := holder(cert); latest[h] == cert && (authorities <= maxChosen || u.trusted[h] || checkAuthority(cert) != nil) {
-			list = append(list, Deadline{cert, Trusted})
+			list = append(list, Deadline{cert, Trusted, file})
 		}
 	}
 	for _, i := range u.issuers { // after its end no peer can use it, and each refusal is logged
 		if (latest[i.root] != nil || t.anchors == nil) && !now.After(i.cert.NotAfter) {
-			list = append(list, Deadline{i.cert, Sent})
+			list = append(list, Deadline{i.cert, Sent, file})
 		}
 	}
 	return list
@@ -162,18 +166,16 @@ func (s *Source) warnOfExpiry(repeat bool) {
 		if _, done := s.warned.LoadOrStore(string(d.Cert.Raw), true); done {
 			continue
 		}
-		what, file, when := "a certificate", s.settings.TrustStore.Location, " expires within 30 days"
+		what, when := "a certificate", " expires within 30 days"
 		if now.After(d.Cert.NotAfter) {
 			when = " has expired"
 		}
 		switch d.Kind {
-		case Own:
-			file = s.settings.KeyStore.CertificateFile()
 		case Trusted:
 			what, when = "a trusted certificate", when+": it stays trusted until you renew or remove it"
 		case Sent:
 			what = "an authority in a peer's chain"
 		}
-		s.log.Warn(what+when, "file", file, "subject", d.Cert.Subject.String(), "notAfter", d.Cert.NotAfter)
+		s.log.Warn(what+when, "file", d.File, "subject", d.Cert.Subject.String(), "notAfter", d.Cert.NotAfter)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"os"
+	"slices"
 	"time"
 
 	"paddock/internal/security/secret"
@@ -17,30 +18,35 @@ const (
 	warnInterval = 24 * time.Hour
 )
 
-// load reads the stores and, if both are sound, uses them for the handshakes to come.
+// load reads the stores and, if all are sound, uses them for the handshakes to come.
 func (s *Source) load() error {
-	st, err := loadStores(&s.settings, time.Now())
+	set, err := loadStoreSet(&s.settings, time.Now())
 	if err != nil {
 		return err
 	}
-	s.stores.Store(st)
-	secret.Warn(s.log, s.settings.KeyStore.Location)
-	secret.Warn(s.log, s.settings.KeyStore.PasswordPath)
-	secret.Warn(s.log, s.settings.TrustStore.PasswordPath)
-	for _, err := range st.skipped {
-		s.log.Warn("an entry of a store cannot be used", "err", err)
+	s.stores.Store(set)
+	for _, st := range set.all() {
+		secret.Warn(s.log, st.files.Keys.Location)
+		secret.Warn(s.log, st.files.Keys.PasswordPath)
+		secret.Warn(s.log, st.files.Trust.PasswordPath)
+		for _, err := range st.skipped {
+			s.log.Warn("an entry of a store cannot be used", "err", err)
+		}
 	}
 	s.warnOfExpiry(true)
 	return nil
 }
 
-// A fingerprint has the hashes of all files of both stores. Contents show every kind of change:
+// A fingerprint has the hashes of all files of the stores. Contents show every kind of change:
 // a write in place, a rename, a copy that keeps the time, and the exchange of links that Kubernetes makes.
-type fingerprint [5][sha256.Size]byte
+type fingerprint [10][sha256.Size]byte
 
 func fingerprintOf(s *tlsconf.Settings) (f fingerprint) {
-	for i, path := range []string{s.KeyStore.Location, s.KeyStore.CertificatePath, s.KeyStore.PasswordPath,
-		s.TrustStore.Location, s.TrustStore.PasswordPath} {
+	var paths []string
+	for _, p := range slices.Compact([]tlsconf.StorePair{s.ServerCertStores(), s.ClientCertStores()}) {
+		paths = append(paths, p.Keys.Location, p.Keys.CertificatePath, p.Keys.PasswordPath, p.Trust.Location, p.Trust.PasswordPath)
+	}
+	for i, path := range paths {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 			continue
 		}

@@ -84,7 +84,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		uses := func(s *logged, want string) {
 			t.Helper()
 			advance(2 * pollInterval)
-			if leaf := s.stores.Load().own[0].Leaf; leaf.Subject.CommonName != want || !s.NotAfter().Equal(leaf.NotAfter) {
+			if leaf := s.stores.Load().server.own[0].Leaf; leaf.Subject.CommonName != want || !s.NotAfter().Equal(leaf.NotAfter) {
 				t.Fatalf("uses %s until %s, want %s", leaf.Subject, s.NotAfter(), want)
 			}
 		}
@@ -111,7 +111,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		other := certtest.NewCA(t)
 		write(t, settings.TrustStore.Location, text(other.TrustStore(certtest.PEM)))
 		uses(s, "early")
-		if !s.stores.Load().trust.names.Equal(other.Pool()) {
+		if !s.stores.Load().server.trust.names.Equal(other.Pool()) {
 			t.Error("the trust store was not reloaded")
 		}
 	})
@@ -158,7 +158,7 @@ func TestTwoFilesAreReloadedAsAPair(t *testing.T) {
 		uses := func(want string) {
 			t.Helper()
 			advance(5 * pollInterval)
-			if k := s.stores.Load().own[0]; k.Leaf.Subject.CommonName != want || !certifies(k.Leaf, k.PrivateKey.(crypto.Signer)) {
+			if k := s.stores.Load().server.own[0]; k.Leaf.Subject.CommonName != want || !certifies(k.Leaf, k.PrivateKey.(crypto.Signer)) {
 				t.Fatalf("uses %s, want %s with its key", k.Leaf.Subject, want)
 			}
 		}

@@ -36,7 +36,7 @@ type Source struct {
 	template   *tls.Config
 	resolver   Resolver
 	revocation revocation
-	stores     atomic.Pointer[stores]
+	stores     atomic.Pointer[storeSet]
 	used       inUse
 	warned     sync.Map // the certificates of whose end the log has warned today
 
@@ -92,7 +92,7 @@ func (s *Source) Server() *tls.Config {
 	shared.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		st, c := s.stores.Load(), shared.Clone()
 		ctx, peer := hello.Context(), hello.Conn.RemoteAddr()
-		c.Certificates, c.ClientCAs = st.serverCertificates(time.Now()), st.trust.names
+		c.Certificates, c.ClientCAs = st.server.serverCertificates(time.Now()), st.client.trust.names
 		// VerifyConnection replaces the verification of crypto/tls. Unlike VerifyPeerCertificate, it also runs for a resumed session.
 		switch c.ClientAuth {
 		case tls.RequireAndVerifyClientCert:
@@ -141,7 +141,7 @@ func (s *Source) Client(host string) *tls.Config {
 	c := s.template.Clone()
 	c.ServerName = host
 	c.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		return s.stores.Load().clientCertificate(request, time.Now()), nil
+		return s.stores.Load().client.clientCertificate(request, time.Now()), nil
 	}
 	c.InsecureSkipVerify = true // VerifyConnection replaces the verification of crypto/tls
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
@@ -156,7 +156,7 @@ func (s *Source) verifyPeer(ctx context.Context, sent []*x509.Certificate, p pur
 	if p.role == asClient.role {
 		checkHost, key = checkHost && s.settings.ClientHostnameVerification, "clientHostnameVerification"
 	}
-	chains, err := s.stores.Load().trust.verify(sent, p, time.Now())
+	chains, err := s.stores.Load().of(p).trust.verify(sent, p, time.Now())
 	if err == nil && checkHost {
 		if err = s.verifyHostOf(ctx, sent[0], chains, host); err != nil {
 			err = fmt.Errorf("%w (%s)", err, s.settings.Key(key))

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -20,31 +21,59 @@ import (
 // maxFile bounds a store or a revocation list, in bytes. The authorities of a system take about 200 KiB.
 const maxFile = 32 << 20
 
-// stores is the immutable result of one load of both stores.
+// storeSet is the immutable result of one load of all stores.
+type storeSet struct {
+	server, client *stores // for server and client certificates; usually the same
+}
+
+// stores holds the contents of a key store and a trust store.
 type stores struct {
+	files   tlsconf.StorePair
 	own     []ownKey
 	trust   *trust
 	skipped []error // the odd entries; each names its file
 }
 
-func loadStores(s *tlsconf.Settings, now time.Time) (*stores, error) {
-	st := &stores{trust: &trust{}}
-	if s.Role != tlsconf.Client {
+func loadStoreSet(s *tlsconf.Settings, now time.Time) (*storeSet, error) {
+	server, err := loadStores(s.Role, s.ServerCertStores(), now)
+	if err != nil {
+		return nil, err
+	}
+	client := server
+	if files := s.ClientCertStores(); files != server.files {
+		client, err = loadStores(s.Role, files, now)
+	}
+	return &storeSet{server, client}, err
+}
+
+// of returns the stores that present and verify certificates for a purpose.
+func (set *storeSet) of(p purpose) *stores {
+	if p.role == asClient.role {
+		return set.client
+	}
+	return set.server
+}
+
+func (set *storeSet) all() []*stores { return slices.Compact([]*stores{set.server, set.client}) }
+
+func loadStores(role tlsconf.Role, files tlsconf.StorePair, now time.Time) (*stores, error) {
+	st := &stores{files: files, trust: &trust{}}
+	if role != tlsconf.Client {
 		st.trust = newTrust(nil, nil)
 	}
-	if s.TrustStore.Location != "" {
-		c, err := readTrust(s.TrustStore)
-		if err := st.note(s.Describe("trustStore", s.TrustStore), c, err); err != nil {
+	if files.Trust.Location != "" {
+		c, err := readTrust(files.Trust.Store)
+		if err := st.note(files.Trust, c, err); err != nil {
 			return nil, err
 		}
 		st.trust = newTrust(c.certs, c.odd)
 	}
-	if s.KeyStore.Location != "" {
-		c, err := readKeys(s.KeyStore)
+	if files.Keys.Location != "" {
+		c, err := readKeys(files.Keys.Store)
 		if err == nil {
 			err = st.addKeys(&c, now)
 		}
-		if err := st.note(s.Describe("keyStore", s.KeyStore), c, err); err != nil {
+		if err := st.note(files.Keys, c, err); err != nil {
 			return nil, err
 		}
 	}
@@ -52,7 +81,7 @@ func loadStores(s *tlsconf.Settings, now time.Time) (*stores, error) {
 }
 
 // note puts the name of a store before its error and its odd entries.
-func (st *stores) note(store string, c contents, err error) error {
+func (st *stores) note(store tlsconf.NamedStore, c contents, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", store, err)
 	}

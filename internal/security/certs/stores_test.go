@@ -224,10 +224,10 @@ func TestStoresThatARoleNeeds(t *testing.T) {
 		_, err := Load(settings, nil)
 		wantError(t, err, want)
 	}
-	if s := open(t, tlsconf.Settings{Role: tlsconf.ClientPort, KeyStore: key, ClientAuth: "want"}); s.stores.Load().trust.anchors == nil {
+	if s := open(t, tlsconf.Settings{Role: tlsconf.ClientPort, KeyStore: key, ClientAuth: "want"}); s.stores.Load().server.trust.anchors == nil {
 		t.Error("a server trusts the system's authorities")
 	}
-	if s := open(t, tlsconf.Settings{}); s.stores.Load().trust.anchors != nil || !s.NotAfter().IsZero() {
+	if s := open(t, tlsconf.Settings{}); s.stores.Load().server.trust.anchors != nil || !s.NotAfter().IsZero() {
 		t.Error("a client without stores has roots or a certificate of its own")
 	}
 }

@@ -10,8 +10,12 @@ import (
 // FindStores replaces each location that is a directory by the files in it. Such a directory is a mounted Secret of
 // Kubernetes, and whoever writes the configuration may not know whether that Secret has Java's stores or PEM files.
 func (s *Settings) FindStores() {
-	s.KeyStore.find("zookeeper.keystore.jks", "tls.key", "tls.crt")
-	s.TrustStore.find("zookeeper.truststore.jks", "ca.crt", "")
+	for _, keys := range []*Store{&s.KeyStore, &s.ClientKeyStore} {
+		keys.find("zookeeper.keystore.jks", "tls.key", "tls.crt")
+	}
+	for _, trust := range []*Store{&s.TrustStore, &s.ServerTrustStore} {
+		trust.find("zookeeper.truststore.jks", "ca.crt", "")
+	}
 }
 
 // find takes Java's store if it exists. Otherwise it takes the PEM file, so that an error names a missing file.

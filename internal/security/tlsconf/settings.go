@@ -7,7 +7,6 @@ package tlsconf
 import (
 	"cmp"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -31,6 +30,9 @@ type Settings struct {
 	KeyStore   Store
 	TrustStore Store // a Client without one trusts the system's authorities
 	Reload     bool  // load the stores again when their files change
+
+	// These replace KeyStore and TrustStore for client certificates: see ClientCertStores.
+	ClientKeyStore, ServerTrustStore Store
 
 	Protocol         string   // the only version, unless EnabledProtocols is set
 	EnabledProtocols []string // empty is TLS 1.2 and 1.3
@@ -64,14 +66,6 @@ type Store struct {
 // CertificateFile returns the file that holds the store's certificates.
 func (s Store) CertificateFile() string { return cmp.Or(s.CertificatePath, s.Location) }
 
-// Describe names a store and its files, for messages.
-func (s *Settings) Describe(name string, store Store) string {
-	if store.CertificatePath != "" {
-		return s.Key(name) + " " + store.Location + " and " + store.CertificatePath
-	}
-	return s.Key(name) + " " + store.Location
-}
-
 // Explain adds the likely causes to a server's error about a peer without a certificate.
 // A peer sends none if it has none that the server has asked for.
 func Explain(err error) error {
@@ -102,19 +96,4 @@ func (s *Settings) clientAuth() (tls.ClientAuthType, error) {
 		return tls.NoClientCert, nil
 	}
 	return 0, fmt.Errorf("%s is %q: want need, want or none", s.Key("clientAuth"), s.ClientAuth)
-}
-
-// RequireStores reports a store that the role needs and lacks. A server never falls back to the system's
-// authorities, because anybody can get a certificate from them.
-func (s *Settings) RequireStores(auth tls.ClientAuthType) error {
-	switch {
-	case s.KeyStore.CertificatePath != "" && s.KeyStore.Location == "":
-		return errors.New(s.Key("keyStore.location") + " is not set: the certificate in " + s.KeyStore.CertificatePath + " needs its key")
-	case s.Role == Client:
-	case s.KeyStore.Location == "":
-		return errors.New(s.Key("keyStore.location") + " is not set: TLS needs a key and a certificate")
-	case s.TrustStore.Location == "" && (s.Role == Quorum || auth == tls.RequireAndVerifyClientCert):
-		return errors.New(s.Key("trustStore.location") + " is not set: the server could verify no peer")
-	}
-	return nil
 }

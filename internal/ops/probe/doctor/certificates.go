@@ -72,9 +72,9 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	}
 	for i, d := range deadlines {
 		if d.Kind == certs.Own {
-			e.checkEnd(s, failure, adviceRenew, "the certificate in "+settings.KeyStore.CertificateFile()+", or its issuer,", d.Cert.NotAfter)
+			e.checkEnd(s, failure, adviceRenew, "the certificate in "+d.File+", or its issuer,", d.Cert.NotAfter)
 		} else if !slices.ContainsFunc(deadlines[:i], func(o certs.Deadline) bool { return o.Cert.Equal(d.Cert) }) {
-			what := fmt.Sprintf("the trusted certificate %q in %s", d.Cert.Subject, settings.TrustStore.Location)
+			what := fmt.Sprintf("the trusted certificate %q in %s", d.Cert.Subject, d.File)
 			e.checkEnd(s, warning, adviceTrusted, what, d.Cert.NotAfter)
 		}
 	}

@@ -5,6 +5,7 @@ package dial
 import (
 	"flag"
 	"io"
+	"strings"
 	"testing"
 	"time"
 )
@@ -59,5 +60,23 @@ func TestConnectionsUseTCPByDefault(t *testing.T) {
 	l, err := login(t)
 	if err != nil || l.NetDial() != nil {
 		t.Errorf("a login without a Dialer has a dial function, or fails: %v", err)
+	}
+}
+
+func TestKeyStorePrecedence(t *testing.T) {
+	t.Setenv("JVMFLAGS", "-Dzookeeper.ssl.keyStore.location=common.pem -Dzookeeper.ssl.client.keyStore.location=client.pem")
+	for arg, want := range map[string]string{"-tls": "client.pem", "-tls-keystore=flag.pem": "flag.pem"} {
+		if _, err := login(t, arg); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want a failure to open %s", arg, err, want)
+		}
+	}
+}
+
+func TestUnsupportedPropertyIsNamed(t *testing.T) {
+	t.Setenv("JVMFLAGS", "-Dzookeeper.shuffleDnsResponse=true")
+	var warnings strings.Builder
+	err := new(Settings).Load(&warnings)
+	if err != nil || !strings.Contains(warnings.String(), "zookeeper.shuffleDnsResponse") {
+		t.Errorf("got %v and the warnings %q", err, &warnings)
 	}
 }

@@ -22,6 +22,13 @@ import (
 
 const secureProperty = "zookeeper.client.secure"
 
+// unsupportedProperties are options of ZooKeeper 3.10's client that have no effect here.
+var unsupportedProperties = []string{
+	"zookeeper.hostProvider.dnsSrvRefreshIntervalSeconds",
+	"zookeeper.sasl.client.allowReverseDnsLookup",
+	"zookeeper.shuffleDnsResponse",
+}
+
 // storeFlags are short names for properties. Passwords come from files, because every user
 // of a machine can read a command line.
 var storeFlags = []struct{ name, property, usage string }{
@@ -79,6 +86,14 @@ func (s *Settings) Load(stderr io.Writer) (err error) {
 		return err
 	}
 	maps.Copy(s.props, s.flags)
+	if s.flags["zookeeper.ssl.keyStore.location"] != "" { // the flag also wins over the more specific property
+		delete(s.props, "zookeeper.ssl.client.keyStore.location")
+	}
+	for _, name := range unsupportedProperties {
+		if s.props[name] != "" {
+			s.log.Warn("ignoring an unsupported client property", "name", name)
+		}
+	}
 	if on, err := s.boolean(secureProperty, false); !on || err != nil {
 		return err
 	}
