@@ -41,7 +41,7 @@ func (l *loader) membership() {
 		// Only an ensemble puts an epoch into the name. Starting standalone would then cause a split brain.
 		if len(lines) == 0 && version>>32 > 0 {
 			l.refuse(l.memberOrigin(), "", "", "the dynamic configuration lists no servers: "+
-				"copy the file from another member, or remove dynamicConfigFile to run standalone")
+				"copy the file from another member; remove dynamicConfigFile only if this server has left its ensemble")
 			return
 		}
 	}

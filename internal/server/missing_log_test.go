@@ -95,7 +95,7 @@ func TestMemberWithMissingLogWaitsForAHealthyOne(t *testing.T) {
 			c.loseMiddleLog(3)
 			c.Start(1, 3)
 			c.wantNoLeader(1, 3)
-			c.gives(3, "log before "+filepath.Base(c.logs(3)[1]), "server 2: it refuses connections", "digest.enforce=false")
+			c.gives(3, "log before "+filepath.Base(c.logs(3)[1]), "server 2: it refuses connections", "Start all voters")
 			c.Start(2)
 			c.wantRepaired()
 		})
@@ -149,13 +149,21 @@ func TestIncompleteTreeServesIfThereIsNoOther(t *testing.T) {
 
 func TestOperatorAcceptsAMissingLog(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c := withThreeLogs(t, "ppp", "", 2, 3)
+		c := withThreeLogs(t, "ppp", "4lw.commands.whitelist=*")
+		c.runAndWrite("/d", 2, 3)
 		c.loseMiddleLog(3)
 		c.Start(1, 3)
 		c.wantNoLeader(1, 3)
 		c.restartWith(3, "digest.enforce=false")
+		c.wantShut(1, "differs")
+		c.Kill(1)
+		c.wipe(1)
+		c.Start(1)
+		c.create(c.connect(c.Leader()), "/next")
+		c.restartWith(3, "")
 		c.Leader()
-		c.has(1, "/a", "/c")
+		c.has(1, "/a", "/c", "/d", "/next")
+		c.has(3, "/a", "/c", "/d", "/next")
 	})
 }
 

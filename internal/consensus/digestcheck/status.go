@@ -39,8 +39,8 @@ func (s Status) WithGapBefore(z proto.Zxid) Status {
 func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 && s.Zxid > 0 }
 
 // AdviceGap tells the operator what to do while Status.SuspectsGap.
-const AdviceGap = "Start all voters, so that a healthy one can lead. If none has the data, put the missing log back and restart this server; " +
-	"to accept the loss of those transactions instead, restart it with digest.enforce=false"
+const AdviceGap = "Start all voters so that a healthy one can lead, or put the log back and restart this server. " +
+	"If a majority lacks the log, they serve without it after syncLimit. See docs/operate/ensembles.md#a-missing-transaction-log"
 
 // A claim is what speaks for a server's tree. A greater claim is a better one.
 type claim int
@@ -85,7 +85,8 @@ func (s Status) Problem() string {
 	case s.Out():
 		return "its tree differs from that of a quorum again after it has copied the leader's, so it stays out"
 	case s.BroughtAlong:
-		return "it has brought along a tree that differs from the leader's, so it copies the leader's"
+		return "it has brought along a tree that differs from the leader's, so it copies the leader's " +
+			"(digest mismatch after a migration or a lost transaction log)"
 	case s.Outvoted:
 		return "its tree differs from that of a quorum, so it copies the leader's"
 	case s.Led:

@@ -27,6 +27,7 @@ const KeepFor = 24 * time.Hour
 const (
 	WhyRestored = "a backup was restored"
 	WhyDiffered = "this server's tree differed from the leader's"
+	WhyDamaged  = "a damaged log was truncated"
 )
 
 const (
@@ -81,7 +82,7 @@ func (s *Store) Keep(why string, committed bool, cut proto.Zxid) (ReplacedData, 
 // keepDamagedLog copies a log that is about to be truncated after transaction last, and returns the copy's path.
 func (s *Store) keepDamagedLog(path string, size int64, last proto.Zxid) (string, error) {
 	f := File{Name: filepath.Base(path), Path: path, Size: size}
-	k := ReplacedData{Zxid: last, Why: "a damaged log was truncated"}
+	k := ReplacedData{Zxid: last, Why: WhyDamaged}
 	k, err := s.keep(k, func(dirs []string) error { return s.share(f, dirs[len(dirs)-1], false) })
 	if k.Dirs == nil { // any other error is about older copies, which ExpireKept tries again
 		return "", err

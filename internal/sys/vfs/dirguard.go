@@ -93,7 +93,7 @@ func (g *DirGuard) CheckUnchanged() error {
 		current, err := os.Stat(dir.handle.Name())
 		if errors.Is(err, fs.ErrNotExist) || (err == nil && !dir.is(current)) {
 			return fmt.Errorf("%s %w: it was switched, moved, deleted or mounted over, and may lack recent writes. "+
-				"Restart an ensemble one server at a time, and keep the original directory until you have checked the data",
+				"Keep both directories, and see docs/data/storage.md#copy-or-move-a-data-directory before you restart any server",
 				dir.handle.Name(), ErrDirReplaced)
 		}
 	}

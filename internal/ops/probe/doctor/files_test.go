@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"paddock/internal/data/storage"
+	"paddock/internal/data/tree"
+	"paddock/internal/data/treefile"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
@@ -243,4 +246,23 @@ func TestInterruptLeavesNothing(t *testing.T) {
 	if !maps.Equal(before, contents(t, dir)) {
 		t.Error("the doctor has changed the directory")
 	}
+}
+
+func TestBadBlockBeforeAndAfterTheStart(t *testing.T) {
+	t.Parallel()
+	dir, c := apachesData(t, "alltypes-standalone")
+	file, log := writeConfig(t, dir, ""), filepath.Join(dir, "version-2", "log.1")
+	data := []byte(read(t, log))
+	clear(data[512:1024])
+	write(t, log, string(data))
+	has(t, c.finds(file, "warning logs .*log.1 is torn"), "may have been acknowledged")
+
+	store, err := storage.Open(storage.Options{DataDir: dir})
+	must(t, err)
+	defer store.Close()
+	loaded := tree.New()
+	defer loaded.Close()
+	_, err = treefile.Recover(store, loaded, slog.New(slog.DiscardHandler))
+	must(t, err)
+	c.finds(file, "warning logs .* truncated its log at a damaged block")
 }

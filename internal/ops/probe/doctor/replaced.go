@@ -69,12 +69,20 @@ func (e *exam) agreesAgain(s *server) bool {
 }
 
 func (e *exam) checkKept(s *server, k storage.ReplacedData) {
+	if k.Why == storage.WhyDamaged {
+		e.find(warning, "logs", s, "at %s the server truncated its log at a damaged block, after zxid %s", k.Time.Format(time.RFC3339), k.Zxid).
+			advise("Unless the power had failed, check the disk: a standalone server may have lost acknowledged writes. " +
+				"A copy of the log is kept in " + datadir.ReplacedDir + " for a day.")
+	}
 	if !k.Committed {
 		return
 	}
 	level, how := warning, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg."
 	if s.cfg != nil {
 		how = "To bring it back on all servers, run: " + k.Command()
+	}
+	if k.Why == storage.WhyDiffered {
+		how = "That data is probably incorrect or incomplete, so compare it first. " + how
 	}
 	if e.restoreExplains(k) { // an operator has asked for it
 		level, k.Why = note, storage.WhyRestored
