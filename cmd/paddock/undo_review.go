@@ -71,16 +71,19 @@ func (r *review) target(ctx context.Context, read targetReader) (*undo.Target, e
 // choose asks which of the sessions to revert. It returns nil for all.
 func (r *review) choose(ctx context.Context, sessions []undo.Session) ([]proto.SessionID, error) {
 	answer, err := r.prompt.Ask(ctx, "Revert which sessions? [ID,... or all]")
-	if err != nil || answer == "all" {
+	if err != nil || strings.EqualFold(answer, "all") {
 		return nil, err
 	}
 	ids, err := undo.ParseSessions(answer)
+	if err != nil {
+		return nil, fmt.Errorf(`%w; enter session IDs separated by commas, or "all"`, err)
+	}
 	for _, id := range ids {
 		if !slices.ContainsFunc(sessions, func(s undo.Session) bool { return s.ID == id }) {
 			return nil, fmt.Errorf("session %s made none of these changes", id)
 		}
 	}
-	return ids, err
+	return ids, nil
 }
 
 // approvedPlan returns a plan for target once the user has agreed, or has had time to cancel.
@@ -97,17 +100,23 @@ func (r *review) approvedPlan(ctx context.Context, target *undo.Target) (*undo.P
 		pause = waitForCancel
 	}
 	for {
-		deletions := plan.Summary().Deleted
+		deletions, warnings := plan.Summary().Deleted, len(r.warned)
 		fmt.Fprintf(os.Stderr, "Planned for %s: %s\n", r.login.Servers, output.UndoSummary(plan))
 		if err := pause(ctx); err != nil {
 			return nil, nothingWritten(err)
 		}
 		// Any write or ended session during the pause has made the plan stale.
 		plan, err = r.plan(ctx, target)
-		if err != nil || !r.interactive || plan.Summary().Deleted <= deletions {
+		switch {
+		case err != nil || !r.interactive:
 			return plan, err
+		case plan.Summary().Deleted > deletions:
+			fmt.Fprintln(os.Stderr, "The subtree has changed, and more znodes would now be deleted.")
+		case len(r.warned) > warnings:
+			fmt.Fprintln(os.Stderr, "The subtree has changed; see the new warning above.")
+		default:
+			return plan, nil
 		}
-		fmt.Fprintln(os.Stderr, "The subtree has changed, and more znodes would now be deleted.")
 	}
 }
 

@@ -156,3 +156,18 @@ func TestReviewAsksAgainBeforeDeletingMore(t *testing.T) {
 	fmt.Fprintln(keyboard, "y")
 	a.expect(p.Wait(t), 0, "data job live")
 }
+
+func TestReviewAsksAgainIfAnApplicationStarts(t *testing.T) {
+	t.Parallel()
+	a := newAccident(t)
+	must(t, a.app.Delete(t.Context(), "/app/live", -1))
+	cmd := a.command(restoreApp + " -i")
+	keyboard, err := cmd.StdinPipe()
+	must(t, err)
+	p, screen := showingProgress(t, cmd, "Continue?")
+	a.create(zk.Ephemeral, "/app/live")
+	fmt.Fprintln(keyboard, "y")
+	screen.Await(t, "see the new warning")
+	fmt.Fprintln(keyboard, "n")
+	a.expect(p.Wait(t), 1, "live")
+}

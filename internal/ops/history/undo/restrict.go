@@ -33,12 +33,14 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 		}
 	}
 	hidden := func(key sessionPath, n *tally) bool {
-		for z := n.parent; z != nil && tree.Contains(t.root, z.path); z = z.parent {
-			if !allow(z.path, z.acl) {
-				return true
+		return slices.ContainsFunc(n.access, func(a access) bool {
+			for z := a.parent; z != nil && tree.Contains(t.root, z.path); z = z.parent {
+				if !allow(z.path, z.acl) {
+					return true
+				}
 			}
-		}
-		return !allow(key.path, n.acl)
+			return !allow(key.path, a.acl)
+		})
 	}
 	t.pruneChanges()
 	maps.DeleteFunc(t.changes, hidden)

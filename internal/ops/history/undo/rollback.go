@@ -66,6 +66,6 @@ func (p *Plan) deleteNew(found []*subtree.Node) {
 		}
 	}
 	if kept != "" {
-		p.notef("newer znodes with ephemeral descendants, such as %s, are kept but lose their other children", kept)
+		p.notef("newer znodes with ephemeral descendants, such as %s, are kept; their other descendants are deleted", kept)
 	}
 }

@@ -72,8 +72,13 @@ type sessionPath struct {
 type tally struct {
 	deleted, set, ephemeral int
 	first, last             past.Point
-	acl                     []zk.ACL // at the last point
-	parent                  *znode
+	access                  []access // at every counted change, since a path can be recreated with another ACL
+}
+
+// access is what decides who may read a znode.
+type access struct {
+	acl    []zk.ACL
+	parent *znode
 }
 
 // touch returns the tally of a session for z, extended to the given point.
@@ -83,7 +88,10 @@ func (all tallies) touch(id int64, z *znode, at past.Point) *tally {
 		all[key] = &tally{first: at}
 	}
 	t := all[key]
-	t.last, t.acl, t.parent = at, z.acl, z.parent
+	t.last = at
+	if n := len(t.access); n == 0 || t.access[n-1].parent != z.parent || !slices.Equal(t.access[n-1].acl, z.acl) {
+		t.access = append(t.access, access{z.acl, z.parent})
+	}
 	return t
 }
 

@@ -111,3 +111,20 @@ func TestRollbackFindsRunningSessions(t *testing.T) {
 		}
 	})
 }
+
+func TestRestrictHidesChangesUnderAnEarlierACL(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		r, since := s.root, s.now()
+		unreadable := slices.Clone(zk.OpenACL)
+		unreadable[0].Perms = zk.PermWrite
+		s.do(zk.CreateOp(r+"/reused", nil, unreadable, 0), remove(r+"/reused"))
+		s.do(create(r+"/reused", ""), remove(r+"/reused"))
+		s.do(create(r+"/open", ""), remove(r+"/open"))
+
+		target := s.deleted(r, since)
+		_, err := target.Restrict(func(_ string, acl []zk.ACL) bool { return !slices.Equal(acl, unreadable) })
+		s.must(err)
+		s.expectSessions(target.Sessions(), s.row(1, 0, 0, "/open"))
+	})
+}

@@ -54,7 +54,8 @@ var ErrNothingChanged = fmt.Errorf("%w or changed its value", ErrNothingDeleted)
 
 // Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
 // It passes over the parts of the range that the files lack. The plan warns of them.
-// Any sessions narrow q further. With ErrNothingDeleted it returns an empty Target, for [Target.LostEphemerals].
+// If sessions are given, only their changes are selected.
+// With ErrNothingDeleted it returns an empty Target, for [Target.LostEphemerals].
 func Deleted(ctx context.Context, files *past.Files, q past.Query, sessions ...proto.SessionID) (*Target, error) {
 	return newSearch(files, q, sessions).target(ctx)
 }

@@ -31,7 +31,9 @@ export function sessionsStep({ sessions, total }, preview) {
   function run(open) {
     const chosen = rows.filter(({ input }) => input.checked).map(({ input }) => input.value);
     if (chosen.length === 0) throw new Failure({ code: 'BadRequest', message: 'select at least one session' });
-    return preview(all.input.checked ? undefined : chosen, open);
+    // Name the sessions if possible, so that one that starts deleting now is not included unseen.
+    const includesUnlisted = all.input.checked && total > rows.length;
+    return preview(includesUnlisted ? undefined : chosen, open);
   }
 
   return {
