@@ -65,7 +65,9 @@ func TestConnectionsUseTCPByDefault(t *testing.T) {
 
 func TestKeyStorePrecedence(t *testing.T) {
 	t.Setenv("JVMFLAGS", "-Dzookeeper.ssl.keyStore.location=common.pem -Dzookeeper.ssl.client.keyStore.location=client.pem")
-	for arg, want := range map[string]string{"-tls": "client.pem", "-tls-keystore=flag.pem": "flag.pem"} {
+	for arg, want := range map[string]string{
+		"-tls": "client.pem", "-tls-keystore=flag.pem": "flag.pem", "-tls-keystore-password-file=flag.txt": "flag.txt",
+	} {
 		if _, err := login(t, arg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want a failure to open %s", arg, err, want)
 		}

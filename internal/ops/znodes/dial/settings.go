@@ -86,9 +86,7 @@ func (s *Settings) Load(stderr io.Writer) (err error) {
 		return err
 	}
 	maps.Copy(s.props, s.flags)
-	if s.flags["zookeeper.ssl.keyStore.location"] != "" { // the flag also wins over the more specific property
-		delete(s.props, "zookeeper.ssl.client.keyStore.location")
-	}
+	s.overrideClientKeyStore()
 	for _, name := range unsupportedProperties {
 		if s.props[name] != "" {
 			s.log.Warn("ignoring an unsupported client property", "name", name)
@@ -103,6 +101,19 @@ func (s *Settings) Load(stderr io.Writer) (err error) {
 	}
 	s.source, err = certs.Load(settings, s.log)
 	return err
+}
+
+// overrideClientKeyStore makes the key store flags win over ssl.client.keyStore, which replaces the store that they set.
+func (s *Settings) overrideClientKeyStore() {
+	const common, client = "zookeeper.ssl.keyStore.", "zookeeper.ssl.client.keyStore."
+	if s.flags[common+"location"] != "" {
+		delete(s.props, client+"location")
+	}
+	for _, field := range []string{"passwordPath", "certificatePath"} {
+		if value := s.flags[common+field]; value != "" {
+			s.props[client+field] = value
+		}
+	}
 }
 
 // boolean returns the value of a property. Java reads every word but "true" as false, so
