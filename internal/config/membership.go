@@ -38,7 +38,7 @@ func (l *loader) membership() {
 			return
 		}
 		version = dynamicVersion(e.DynamicConfigFile)
-		// Only an ensemble puts an epoch into the name. Starting standalone would then cause a split brain.
+		// An epoch in the file name shows that this server was in an ensemble, so starting standalone would cause a split brain.
 		if len(lines) == 0 && version>>32 > 0 {
 			l.refuse(l.memberOrigin(), "", "", "the dynamic configuration lists no servers: "+
 				"copy the file from another member; remove dynamicConfigFile only if this server has left its ensemble")

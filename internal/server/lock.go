@@ -14,7 +14,7 @@ import (
 )
 
 // claimDirs pins and locks the data directories until s.unlock is called. It must follow storage.Open,
-// which dates the directories for the guard by creating and removing a file in each.
+// whose write probe updates each directory's modification time. The guard takes that as the start time.
 func (s *Server) claimDirs() error {
 	s.unlock = s.dirGuard.Close
 	stop := func(err error) { go s.failOnceStarted(err) }

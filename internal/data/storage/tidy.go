@@ -46,7 +46,7 @@ func (r *recovery) truncateTorn() error {
 			text += "Failed to save a copy of the log"
 			attrs = append(attrs, "err", err)
 		} else {
-			text += "A copy of the log is kept for a day"
+			text += "A copy of the log is kept for up to a day"
 			attrs = append(attrs, "copy", path)
 		}
 	}

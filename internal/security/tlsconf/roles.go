@@ -25,7 +25,7 @@ func (s NamedStore) String() string {
 type StorePair struct{ Keys, Trust NamedStore }
 
 // ServerCertStores returns the stores from which server certificates are presented and verified.
-// Only Quorum both dials and accepts connections, so every other role has a single pair.
+// Only Quorum both dials and accepts connections, so other roles use ClientCertStores for everything.
 func (s *Settings) ServerCertStores() StorePair {
 	if s.Role == Quorum {
 		return s.commonStores()
@@ -34,6 +34,7 @@ func (s *Settings) ServerCertStores() StorePair {
 }
 
 // ClientCertStores returns the stores from which client certificates are presented and verified.
+// That includes server.trustStore, with which a server verifies its clients.
 // As in ZooKeeper 3.10, a store with a location replaces the common one entirely, including its password and type.
 func (s *Settings) ClientCertStores() StorePair {
 	pair := s.commonStores()

@@ -15,8 +15,8 @@ import (
 var ErrDirReplaced = errors.New("is no longer the directory that this server loaded")
 
 // A DirGuard detects that a directory in use was replaced by an older one, typically by a late mount.
-// Writing there would mix two histories. A live copy or a deletion does not trip the guard: the only
-// current data is then in memory, and stopping every server of an ensemble would lose it.
+// Writing there would mix two histories. A live copy (one made while the server runs) or a deletion does not
+// trip the guard: the only current data is then in memory, and stopping every member would lose it.
 //
 // The zero value guards nothing. After Pin, it is safe for concurrent use.
 type DirGuard struct {
