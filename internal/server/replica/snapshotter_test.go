@@ -58,6 +58,7 @@ func TestSnapshotWaitsForTheLog(t *testing.T) {
 	log := store.Log()
 	defer log.Close()
 	k := &Snapshotter{store: store}
+	k.resetAge()
 	write := func(z proto.Zxid) {
 		t.Helper()
 		var b storage.Batch
@@ -203,6 +204,7 @@ func TestSnapshotOfALargeTree(t *testing.T) {
 			}
 			defer store.Close()
 			k := &Snapshotter{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
+			k.resetAge()
 			n := 0
 			for ; len(k.due) == 0 && n < 2*znodes; n++ {
 				var b storage.Batch
@@ -330,6 +332,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 	}
 	defer store.Close()
 	k := &Snapshotter{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
+	k.resetAge()
 	logged := func(zxid proto.Zxid) {
 		var b storage.Batch
 		b.Add(&proto.Txn{Zxid: zxid, Type: proto.OpError, Body: &proto.ErrorTxn{}})
