@@ -100,7 +100,8 @@ func (e *AnonymousError) Error() string {
 // widen adds the session's credentials to the ACL of a new znode that might refuse the plan's
 // writes. An address will not do: other programs share it.
 func (p *Plan) widen(ctx context.Context, w *Write) error {
-	if w.interimBytes = aclSize(w.Interim); !w.Create || p.Rights.Allow(w.ACL, w.Needs()) {
+	w.interimBytes = aclSize(w.Interim)
+	if !w.Create || p.Rights.Allow(w.ACL, w.Needs()) {
 		return nil
 	}
 	switch err := p.Identify(ctx); {
