@@ -9,6 +9,7 @@
   <packaging>pom</packaging>
   <properties>
     <zookeeper.version>3.9.6</zookeeper.version>
+    <netty.version>4.1.137.Final</netty.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -50,4 +51,23 @@
       <version>1.3.15</version>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- Netty is optional since 3.10, and TLS needs it. Earlier releases bring their own version. -->
+    <profile>
+      <id>netty</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-handler</artifactId>
+          <version>${netty.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-transport-native-epoll</artifactId>
+          <version>${netty.version}</version>
+          <classifier>linux-x86_64</classifier>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
