@@ -154,7 +154,8 @@ func (l *Login) MaxRequest() int {
 // Privileged reports whether the sessions have more than those of an anonymous client: credentials,
 // or a client certificate.
 func (l *Login) Privileged() bool {
-	return len(l.Auth) > 0 || l.mechanism != nil || l.source != nil && l.props["zookeeper.ssl.keyStore.location"] != ""
+	hasKey := l.props["zookeeper.ssl.keyStore.location"] != "" || l.props["zookeeper.ssl.client.keyStore.location"] != ""
+	return len(l.Auth) > 0 || l.mechanism != nil || l.source != nil && hasKey
 }
 
 // As returns a copy of l that also adds the credentials. One with the scheme "sasl" has the data

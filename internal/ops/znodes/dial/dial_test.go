@@ -5,9 +5,12 @@ package dial
 import (
 	"flag"
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/test/certtest"
 )
 
 func login(t *testing.T, args ...string) (*Login, error) {
@@ -70,6 +73,21 @@ func TestKeyStorePrecedence(t *testing.T) {
 	} {
 		if _, err := login(t, arg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want a failure to open %s", arg, err, want)
+		}
+	}
+}
+
+// The console requires a login only if its own sessions are privileged.
+func TestClientCertificateIsPrivileged(t *testing.T) {
+	file := filepath.ToSlash(certtest.NewCA(t).Issue("console").KeyStore(certtest.PEM))
+	for store, want := range map[string]bool{"keyStore": true, "client.keyStore": true, "trustStore": false} {
+		t.Setenv("JVMFLAGS", "-Dzookeeper.ssl."+store+".location="+file)
+		l, err := login(t, "-tls")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := l.Privileged(); got != want {
+			t.Errorf("%s: Privileged() = %t, want %t", store, got, want)
 		}
 	}
 }
