@@ -729,6 +729,8 @@ func TestSecrets(t *testing.T) {
 	for name, want := range map[string]bool{
 		"zookeeper.DigestAuthenticationProvider.superDigest": true, "ssl.keyStore.password": true,
 		"zookeeper.ssl.quorum.trustStore.password": true, "javax.net.ssl.keyStorePassword": true,
+		"ssl.client.keyStore.password": true, "ssl.quorum.client.keyStore.password": true,
+		"ssl.server.trustStore.password": true, "ssl.quorum.server.trustStore.password": true,
 		"snapCount": false, "zookeeper.ssl.keyStore.location": false,
 	} {
 		if IsSecret(name) != want {

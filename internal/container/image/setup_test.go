@@ -77,6 +77,12 @@ func TestVariablesAreObeyed(t *testing.T) {
 			"id=3 address=:7 ensemble=true server.2=b:1:2 group.1=1:2:3 weight.3=2 syncLimit=5"},
 		"only TLS": {"ZOOKEEPER_SECURE_CLIENT_PORT=7 ZOOKEEPER_SSL_KEYSTORE_LOCATION=/k ZOOKEEPER_SSL_OCPS=true ZOOKEEPER_SSL_KEYSTORE_PASSWORD=hush",
 			"address= secureClientPort=7 ssl.ocsp=true ssl.keyStore.password=hush"},
+		"Confluent's stores for each role": {"ZOOKEEPER_SECURE_CLIENT_PORT=7 ZOOKEEPER_SSL_KEYSTORE_LOCATION=/k " +
+			"ZOOKEEPER_SSL_SERVER_TRUSTSTORE_LOCATION=/t ZOOKEEPER_SSL_SERVER_TRUSTSTORE_PASSWORD=hush ZOOKEEPER_SSL_QUORUM_CLIENT_KEYSTORE_PASSWORD=hush",
+			"ssl.server.trustStore.location=/t ssl.server.trustStore.password=hush ssl.quorum.client.keyStore.password=hush"},
+		"Bitnami's stores for each role": {"ZOO_TLS_CLIENT_ENABLE=true ZOO_TLS_CLIENT_KEYSTORE_FILE=/k " +
+			"ZOO_CFG_ssl_server_trustStore_location=/t ZOO_CFG_ssl_server_trustStore_password=hush",
+			"ssl.keyStore.location=/k ssl.server.trustStore.location=/t ssl.server.trustStore.password=hush"},
 		"links to services": {"ZOOKEEPER_CLIENT_PORT=tcp://192.0.2.1:7 ZOOKEEPER_SERVICE_PORT_CLIENT_TLS=7 ZOO_PORT_7_TCP_ADDR=x ZOOKEEPER_CLIENT_SERVICE_HOST=x",
 			"address=:2181"},
 	} {
