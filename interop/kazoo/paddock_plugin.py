@@ -15,6 +15,7 @@ import subprocess
 import time
 
 import pytest
+from kazoo.protocol.connection import ConnectionHandler
 from kazoo.testing import common
 
 START_TIMEOUT = 60
@@ -146,6 +147,29 @@ def _keep_barrier_open(request, monkeypatch):
     """
     if request.node.nodeid.endswith("KazooLockTests::test_lock_many_threads"):
         monkeypatch.setattr(request.module.SleepBarrier, "__exit__", lambda *_: None)
+
+
+@pytest.fixture(autouse=True)
+def _authenticate_after_start(request, monkeypatch):
+    """Delays the login of test_invalid_sasl_auth until start() has queued a request.
+
+    kazoo reports a connection before it logs in, and the expected AuthFailedError
+    comes from start()'s check of the chroot. If the login fails before start()
+    wakes up, it raises a timeout instead, on any server.
+    """
+    if request.node.name == "test_invalid_sasl_auth":
+        authenticate = ConnectionHandler._authenticate_with_sasl
+
+        def wait_and_authenticate(connection, *args):
+            deadline = time.monotonic() + START_TIMEOUT
+            while not connection.client._queue:
+                assert time.monotonic() < deadline
+                time.sleep(0.01)
+            authenticate(connection, *args)
+
+        monkeypatch.setattr(
+            ConnectionHandler, "_authenticate_with_sasl", wait_and_authenticate
+        )
 
 
 def _exclusions():
