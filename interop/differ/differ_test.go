@@ -30,7 +30,8 @@ const superDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 //	DIFFER_COUNT  the number of sequences, default 4; they are deterministic
 //	DIFFER_STEPS  the length of each, default 2000
 func TestDiffer(t *testing.T) {
-	eachSeed(t, 4, func(t *testing.T, g *generator, _ int) {
+	eachSeed(t, 4, func(t *testing.T, g *generator, seed int) {
+		g.quotas = seed%4 == 0 // by chance, none of the default seeds chooses quotas
 		steps := g.sequence(number("DIFFER_STEPS", 2000))
 		differ(t, setup{props: pick(g, "", "", "-Dzookeeper.enforceQuota=true")}, steps)
 	})

@@ -29,7 +29,7 @@ func (g *generator) one(n int) bool { return g.IntN(n) == 0 }
 
 // sequence returns n steps, with either quotas or two restarts. It reads all znodes after a restart.
 func (g *generator) sequence(n int) []step {
-	g.quotas = g.one(2)
+	g.quotas = g.one(2) || g.quotas
 	var all []step
 	for i := range n {
 		if !g.quotas && !g.secured && (i == n/2 || i == n-1) {
@@ -127,7 +127,7 @@ var system = []string{
 	"/zookeeper/quota/a/zookeeper_limits", "/zookeeper/quota/a/zookeeper_stats",
 	"/zookeeper/quota/a/b/zookeeper_limits", "/zookeeper/quota/a/b/zookeeper_stats",
 	"/zookeeper/quota/b/zookeeper_limits", "/zookeeper/quota/b/zookeeper_stats",
-	"/zookeeper/x", "/zookeeper/quota/zookeeper_stats",
+	"/zookeeper/x", "/zookeeper/x/zookeeper_stats",
 }
 
 var odd = []string{
@@ -212,7 +212,7 @@ func (g *generator) create() (proto.OpCode, jute.Record) {
 		of := pick(g, "a", "a", "b", "a/b")
 		r = proto.Create{Path: "/zookeeper/quota/" + of + pick(g, "", "/zookeeper_limits", "/zookeeper_limits", "/zookeeper_stats", "/zookeeper_stats"), Data: g.limits(), ACL: g.acl()}
 	}
-	if strings.HasSuffix(r.Path, "zookeeper_limits") {
+	if strings.Contains(r.Path, "/zookeeper_") { // since 3.9.7, Apache rejects malformed quota data
 		r.Data = g.limits()
 	}
 	op := pick(g, proto.OpCreate, proto.OpCreate, proto.OpCreate2, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL)
