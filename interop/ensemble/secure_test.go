@@ -66,7 +66,7 @@ func rollingSwitch(t *testing.T, prepare func(*cluster), proof string, steps ...
 }
 
 // TestSecuredMigration replaces Apache's servers one by one in an ensemble that requires TLS and
-// Kerberos on its links. No file changes.
+// Kerberos on its links, and then rolls back. No file changes.
 func TestSecuredMigration(t *testing.T) {
 	t.Setenv("ENSEMBLE_NETNS", "") // the servers must share the KDC's loopback interface
 	c := newCluster(t, "AAA", securedLinks)
@@ -77,6 +77,10 @@ func TestSecuredMigration(t *testing.T) {
 	cr.leadWithBothKinds()
 	cr.restart(c.at(1), paddock)
 	cr.restart(c.at(3), paddock)
+	cr.more(300)
+	for _, s := range c.leaderLast() {
+		cr.restart(s, apache)
+	}
 	cr.more(300)
 	cr.verify()
 	cr.close()
