@@ -315,7 +315,8 @@ func (a *arena) bytes(r ref, n int) []byte {
 	return a.at(r)[:n:n]
 }
 
-// sameBlock reports whether the block for old bytes can be reused for n bytes.
+// sameBlock reports whether the block for old bytes can be reused for n bytes. A large block never is:
+// see View.SharedData.
 func sameBlock(old, n int) bool {
 	return old > 0 && n > 0 && old <= maxBlock && n <= maxBlock && class(old) == class(n)
 }

@@ -3,6 +3,7 @@
 package tree
 
 import (
+	"bytes"
 	"encoding/binary"
 	"iter"
 	"maps"
@@ -68,6 +69,15 @@ func (v View) DataLen(r Ref) int { return max(0, int(v.t.nodes.node(r).dataLen))
 
 // Data returns a znode's data, or nil if it is null.
 func (v View) Data(r Ref) []byte { return v.t.data(v.t.nodes.node(r)) }
+
+// SharedData is like Data, but the result stays valid and unchanged after the view is closed. The caller must not
+// modify it. A large value is not copied, because its block is on the heap and is never rewritten.
+func (v View) SharedData(r Ref) []byte {
+	if v.t.nodes.node(r).bytes() > maxBlock {
+		return v.Data(r)
+	}
+	return bytes.Clone(v.Data(r))
+}
 
 // ACL returns a znode's access control list.
 func (v View) ACL(r Ref) []proto.ACL { return v.t.aclOf(r) }

@@ -162,7 +162,7 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 		default:
 			rest.build = c.answerLater(v, *q, h)
 		}
-		v.Build = nil
+		v.Build, v.Shared = nil, nil
 		return
 	}
 	v.cost += (len(out) - len(start)) / slowBytes
@@ -178,12 +178,12 @@ const whyReplaced = "the server's data was replaced during a long read"
 // reply shows the tree as it is now, while writes go on.
 func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
 	slot, longView, build, size, latencies := c.out.Hold(), v.View.LongView(), v.Build, v.Size, v.latencies(c.srv)
-	began := v.opened
+	began, shared := v.opened, v.Shared
 	q.body = bytes.Clone(q.body) // for top and the log; the caller reuses its own
 	return func() {
 		defer longView.Close()
 		q, h := q, h // so that they take no allocations of their own
-		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)))
+		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)-len(shared)))
 		if !ok {
 			c.out.Discard()
 			c.link.Hangup(whyReplaced)
@@ -191,9 +191,10 @@ func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
 		}
 		h.Code, h.Sent = code, c.srv.now()
 		latencies.Took(h.Sent - h.Received)
-		c.count(nil, &q, len(frame))
-		c.logSlowRead(&q, ending{code, len(frame)}, began, h.Sent)
-		c.out.Fill(slot, frame, &h)
+		frameLen := reply.FrameLen(frame, shared)
+		c.count(nil, &q, frameLen)
+		c.logSlowRead(&q, ending{code, frameLen}, began, h.Sent)
+		c.out.FillShared(slot, frame, shared, &h)
 	}
 }
 

@@ -227,18 +227,21 @@ func TestLargeRepliesAskForTheirSize(t *testing.T) {
 	}
 }
 
-// Unread replies take their own size, which is what the budget counts, and leave no garbage.
+// Unread replies take at most their own size, which is what the budget counts, and leave no garbage.
 func TestUnreadRepliesLeaveNoGarbage(t *testing.T) {
 	const size, count = 100_000, 10
-	w := newRig(t, nil).connect()
-	w.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, size), ACL: everyone})
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	for range count {
-		w.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
-	}
-	runtime.ReadMemStats(&after)
-	if got := after.TotalAlloc - before.TotalAlloc; got < size*count || got > size*count*3/2 {
-		t.Errorf("%d bytes were allocated for %d bytes of replies", got, size*count)
+	for op, copied := range map[proto.OpCode]uint64{proto.OpGetChildren: size * count, proto.OpGetData: 0} {
+		w := newRig(t, nil).connect()
+		w.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, size), ACL: everyone})
+		w.ask(proto.OpCreate, &proto.Create{Path: "/large/" + strings.Repeat("n", size), ACL: everyone})
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range count {
+			w.send(op, &proto.PathWatch{Path: "/large"})
+		}
+		runtime.ReadMemStats(&after)
+		if got := after.TotalAlloc - before.TotalAlloc; got < copied || got > copied+size*count/2 {
+			t.Errorf("%v: %d bytes were allocated for %d bytes of replies", op, got, size*count)
+		}
 	}
 }

@@ -62,6 +62,9 @@ type Read struct {
 	Size  int64 // of the reply's record, roughly
 	Build Builder
 
+	// Shared, if not nil, is a read-only buffer field that precedes what Build appends. Size includes it.
+	Shared []byte
+
 	Traffic meter.Traffic // the caller flushes it
 
 	dec jute.Coder

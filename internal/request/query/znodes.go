@@ -54,9 +54,10 @@ func Data(r *Read, out []byte) ([]byte, proto.Code) {
 	if r.Size <= longData {
 		return reply.AppendStat(reply.AppendBuffer(out, r.View.Data(n)), r.View.Stat(n)), proto.OK
 	}
+	r.Shared = r.View.SharedData(n)
 	r.Build = func(m *tree.LongView, out []byte) ([]byte, proto.Code, bool) {
-		out, ok := appendNode(out, m, n)
-		return out, proto.OK, ok
+		stat, ok := m.Stat(n)
+		return reply.AppendStat(out, stat), proto.OK, ok
 	}
 	return out, ErrLong
 }

@@ -20,7 +20,9 @@ func (h *Header) Start(b []byte, recordLen int) []byte {
 }
 
 // AddPart queues the next bytes of a slot's reply. The queue keeps part.
-func (q *Queue) AddPart(s *Slot, part []byte) {
+func (q *Queue) AddPart(s *Slot, part []byte) { q.addPart(s, &Buffer{Bytes: part}) }
+
+func (q *Queue) addPart(s *Slot, part *Buffer) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if s == nil || q.discarded {
@@ -40,13 +42,36 @@ func (q *Queue) FillLast(s *Slot, part []byte, h *Header, frameLen int) {
 	}
 	q.stats.count(h)
 	q.stats.Sizes.count(frameLen)
-	q.fill(s, part)
+	q.fill(s, &Buffer{Bytes: part})
 }
 
-func (q *Queue) fill(s *Slot, b []byte) {
-	s.filled, s.reply = true, &Buffer{Bytes: b, filled: true}
-	q.queued += len(b)
-	q.filled += len(b)
+// FillShared is like Fill, but a non-nil shared is inserted as the record's first field, without being copied.
+// Nobody may modify it. The budget counts it in full for each queue, because any of them may be its last holder.
+func (q *Queue) FillShared(s *Slot, frame, shared []byte, h *Header) {
+	if shared == nil {
+		q.Fill(s, frame, h)
+		return
+	}
+	frameLen := FrameLen(frame, shared)
+	head := h.Start(nil, frameLen-HeaderLen)
+	q.AddPart(s, binary.BigEndian.AppendUint32(head, uint32(len(shared))))
+	q.addPart(s, &Buffer{Bytes: shared, shared: true})
+	q.FillLast(s, frame[HeaderLen:], h, frameLen)
+}
+
+// FrameLen returns the number of bytes that FillShared queues.
+func FrameLen(frame, shared []byte) int {
+	if shared == nil {
+		return len(frame)
+	}
+	return len(frame) + 4 + len(shared)
+}
+
+func (q *Queue) fill(s *Slot, b *Buffer) {
+	b.filled = true
+	s.filled, s.reply = true, b
+	q.queued += len(b.Bytes)
+	q.filled += len(b.Bytes)
 	q.advance()
 	q.account()
 }

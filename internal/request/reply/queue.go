@@ -33,10 +33,11 @@ type Queue struct {
 	earlier   *[2]Stats // by Span: the counts before that; nil until the first reset
 }
 
-// Buffer holds whole frames.
+// Buffer holds whole frames, or a part of one.
 type Buffer struct {
 	Bytes  []byte
 	filled bool // it is the reply of a Slot
+	shared bool // Bytes is read-only, and must not be reused
 }
 
 var buffers = sync.Pool{New: func() any { return &Buffer{Bytes: make([]byte, 0, 8<<10)} }}
@@ -217,7 +218,7 @@ func (q *Queue) Blocks(bytes int) {
 
 // Put gives back the buffer from Take. It reports whether the caller must Take again.
 func (q *Queue) Put(b *Buffer) (more bool) {
-	if cap(b.Bytes) > Small {
+	if cap(b.Bytes) > Small && !b.shared {
 		q.budget.recycle(b)
 	} else if !b.filled {
 		b.Bytes = b.Bytes[:0]

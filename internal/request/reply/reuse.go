@@ -5,8 +5,8 @@ package reply
 import "weak"
 
 // NewFrame returns a frame for Queue.Fill with room for a record of recordLen bytes. It reuses the buffer of an
-// earlier reply of about that size. When many watchers read the same large znode, allocating and clearing a buffer
-// for each would take a third of the server's CPU time.
+// earlier reply of about that size. That saves allocating and clearing a buffer for each of the many watchers that
+// read the same long list.
 func (b *Budget) NewFrame(recordLen int) []byte {
 	size := HeaderLen + recordLen
 	ref, _ := b.written.Get().(weak.Pointer[Buffer])

@@ -3,6 +3,7 @@
 package reply
 
 import (
+	"bytes"
 	"runtime"
 	"testing"
 )
@@ -46,5 +47,35 @@ func TestNewFrameReusesWrittenBuffers(t *testing.T) {
 				t.Errorf("reused = %v, want %v", reused, c.reused)
 			}
 		})
+	}
+}
+
+func TestSharedValueIsCountedButNeverReused(t *testing.T) {
+	value := bytes.Repeat([]byte("v"), 500_000)
+	h := &Header{Xid: 7}
+	want := append(AppendBuffer(h.Start(nil, 4+len(value)+len("stat")), value), "statevent"...)
+	for range 50 { // a sync.Pool may drop any item
+		var q Queue
+		budget := NewBudget(0)
+		q.Init(budget, 0, nil)
+		slot := q.Hold()
+		q.AddFrames([]byte("event"), nil)
+		q.FillShared(slot, append(budget.NewFrame(4), "stat"...), value, h)
+		if budget.Used() != int64(len(want)) {
+			t.Fatalf("the budget counts %d bytes, want %d", budget.Used(), len(want))
+		}
+		var got []byte
+		shared := false
+		for b := q.Take(); b != nil; b = q.Take() {
+			got = append(got, b.Bytes...)
+			shared = shared || &b.Bytes[0] == &value[0]
+			q.Put(b)
+		}
+		if !bytes.Equal(got, want) || !shared || budget.Used() != 0 {
+			t.Fatalf("wrote %d of %d bytes; shared: %v; still counted: %d", len(got), len(want), shared, budget.Used())
+		}
+		if &budget.NewFrame(len(value) - HeaderLen)[0] == &value[0] {
+			t.Fatal("a new frame would overwrite the value")
+		}
 	}
 }
