@@ -147,6 +147,7 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 		defer s.stop()
 		s.hasTLS = kinds&needsTLS != 0 && (s.kind == zooKeeper || p.inZones())
 		s.hasAdmin = kinds&needsProfile != 0
+		s.largeHeap = kinds&needsLargeHeap != 0
 		s.hosts, s.disk = nil, nil
 		if p.inZones() {
 			s.hosts, s.disk = c.zones.hosts, c.zones.disk

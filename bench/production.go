@@ -18,6 +18,7 @@ func productionSet() []phase {
 		mixes = append(mixes, readMix(percent))
 	}
 	return []phase{
+		{0, 3, []scenario{peakMemory(sharedState(500_000, 2000))}},
 		{ensembleSize, 3, rehearsed(append(mixes, sharedState(500_000, 200))...)},
 		{ensembleSize, 3, rehearsed(
 			acrossZones(withDelays(onSome("write at the leader 1×1", theLeader, load.Spec{Workload: "write", Conns: 1, Size: productionSize}))),

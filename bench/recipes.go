@@ -22,7 +22,7 @@ func lockHandOff(n int) scenario {
 // is one watcher's read, and its latency counts from the write request.
 func sharedState(size, n int) scenario {
 	spec := load.Spec{Workload: "state", Conns: n, Keys: 1, Size: size}
-	return recipe(fmt.Sprintf("%d kB znode, %d watchers", size/1000, n), spec, runState)
+	return recipe(fmt.Sprintf("%d kB znode, %s watchers", size/1000, grouped(n)), spec, runState)
 }
 
 // recipe returns a scenario whose clients react to watch events. The generator for etcd has its own version of run.

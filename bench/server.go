@@ -60,6 +60,9 @@ func (s *server) start() error {
 	ctx, cancel := context.WithCancel(s.system.ctx)
 	cmd := child(ctx, slices.Concat(s.host.enter, s.command, []string{s.file("zoo.cfg")})...)
 	cmd.Stdout, cmd.Stderr = log, log
+	if s.system.largeHeap {
+		cmd.Env = append(cmd.Environ(), "APACHE_HEAP=3g")
+	}
 	s.started = clock()
 	err = s.system.disk.start(cmd)
 	if err != nil {

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"slices"
 	"time"
 
 	"zkbench/internal/load"
@@ -42,7 +41,7 @@ var (
 	mixed           = onAll("70 % reads 50×4", load.Spec{Workload: "mixed", InFlight: 4})
 	createDelete    = onAll("create+delete 50×4", load.Spec{Workload: "createdelete", InFlight: 4})
 	multi           = onAll("multi of 4 writes 50×4", load.Spec{Workload: "multi", InFlight: 4})
-	clickHouse      = onAll("ClickHouse's shape 50×4", clickHouseSpec(1_000_000))
+	clickHouse      = withLargeHeap(onAll("ClickHouse's shape 50×4", clickHouseSpec(1_000_000)))
 	smallClickHouse = onAll("ClickHouse's shape in a small tree 50×4", clickHouseSpec(regressZnodes))
 	raftKeeperMix   = onAll("RaftKeeper's mix 50×1", load.Spec{Workload: "raftkeeper"})
 	keeperMix       = onAll("ClickHouse Keeper's mix 64×1", load.Spec{Workload: "clickhouse-keeper", Conns: 64})
@@ -58,6 +57,11 @@ var (
 		atRate("write", 500),
 	)
 )
+
+func withLargeHeap(sc scenario) scenario {
+	sc.kinds |= needsLargeHeap
+	return sc
+}
 
 func atRate(workload string, rate int) scenario {
 	return onAll(workload+" at "+grouped(rate)+"/s", load.Spec{Workload: workload, Rate: float64(rate)})
@@ -81,14 +85,13 @@ func series(of func(workload string, n int) scenario, sizes ...int) (all []scena
 
 var sets = map[string][]phase{
 	"table": {
-		{1, 3, append(
-			rehearsed(read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000)),
-			clickHouse, // not rehearsed: its million znodes would stay in the tree for the other scenarios
-		)},
+		{1, 3, rehearsed(read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000))},
+		{1, 3, rehearsed(clickHouse)}, // apart, since its million znodes stay in the tree
 		{0, 3, []scenario{startup}},
 		{0, 1, []scenario{million}},
 		{3, 3, rehearsed(raftKeeperMix, keeperMix)},
-		{3, 3, slices.Concat(ensembleLoads, []scenario{clickHouse, away(1_000_000, 3*time.Second)})},
+		{3, 3, ensembleLoads},
+		{3, 3, append(rehearsed(clickHouse), away(1_000_000, 3*time.Second))},
 		{3, 3, []scenario{failover(10_000)}},
 	},
 	"quick": {

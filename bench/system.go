@@ -37,6 +37,7 @@ const (
 	needsProfile   // likewise: its servers must serve Go's profiles
 	needsZones     // likewise: its servers must run in zones
 	needsRehearsal // likewise: its servers warm up with the scenario itself
+	needsLargeHeap // likewise: its data would nearly fill the usual heap of a JVM
 )
 
 // A system is a program under test, with the servers of it that are running.
@@ -49,7 +50,8 @@ type system struct {
 	ctx     context.Context // its end kills the servers
 	servers []*server
 
-	settings string // more lines of zoo.cfg
+	settings  string // more lines of zoo.cfg
+	largeHeap bool   // see needsLargeHeap
 
 	hasAdmin bool // the servers start with their admin server, which has Go's profiles
 	hasTLS   bool // the servers start with a TLS port too, and use TLS between them

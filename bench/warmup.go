@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"zkbench/internal/load"
@@ -63,21 +64,24 @@ func watchCompilers(s *system) (percent func() float64) {
 	return func() float64 { return 100 * (meter.CompilerCPU(pids...) - compiling) / (meter.CPU(pids...) - total) }
 }
 
-// rehearse warms s up with the scenarios that are marked as rehearsed, and repeats them while a JIT compiler is busy.
-// JVMs that share the cores take longer to compile, so the time limit grows with their number.
+// rehearse warms s up with the scenarios that are marked as rehearsed. A short first pass creates their data. JVMs
+// then get longer passes until their JIT compilers are idle. JVMs that share the cores take longer to compile, so the
+// time limit grows with their number.
 func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error {
 	const maxJITPercent = 5
+	scenarios = slices.DeleteFunc(slices.Clone(scenarios), func(sc scenario) bool {
+		return s.kind&sc.kinds == 0 || sc.kinds&needsRehearsal == 0
+	})
+	err := runEach(s, scenarios, d/2)
+	if err != nil || meter.CompilerCPU(s.pids()...) == 0 {
+		return err
+	}
 	deadline := clock() + perServer*time.Duration(len(s.servers))
 	for {
 		jitPercent := watchCompilers(s)
-		for _, sc := range scenarios {
-			if s.kind&sc.kinds == 0 || sc.kinds&needsRehearsal == 0 {
-				continue
-			}
-			_, err := sc.run(s, d/2)
-			if err != nil {
-				return fmt.Errorf("%s: %w", sc.name, err)
-			}
+		err = runEach(s, scenarios, 10*d/time.Duration(len(scenarios)))
+		if err != nil {
+			return err
 		}
 		share := jitPercent()
 		fmt.Fprintf(os.Stderr, "%4.0f s  %-10s %-38s %.0f %% of CPU in JIT compilers\n", clock().Seconds(), s.name, "warm-up", share)
@@ -85,4 +89,14 @@ func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error
 			return nil
 		}
 	}
+}
+
+func runEach(s *system, scenarios []scenario, d time.Duration) error {
+	for _, sc := range scenarios {
+		_, err := sc.run(s, d)
+		if err != nil {
+			return fmt.Errorf("%s: %w", sc.name, err)
+		}
+	}
+	return nil
 }
