@@ -30,6 +30,9 @@ var (
 	// has commas of its own, but the names of its attributes are in upper case.
 	endOfWho     = regexp.MustCompile(`[\s,]|$`)
 	endOfSubject = regexp.MustCompile(`\s|,[a-z]+=|$`)
+
+	// Any other separator becomes part of the path or name, where it is legal.
+	strayFigure = regexp.MustCompile(`;$|\W(` + strings.Join(figureNames, "|") + `)=`)
 )
 
 // resolveLimits reads the rules, in the order of their names.
@@ -48,6 +51,10 @@ func (l *loader) resolveLimits() {
 		if err != nil {
 			l.refuseGiven(key, err.Error()+"; "+exampleRules)
 			continue
+		}
+		if strayFigure.MatchString(rule.Who.ID) {
+			l.warn("%s: %s applies only to %s:%q, which probably matches nothing: put a space or a comma before each limit",
+				c.Given[key].Origin, key, rule.Who.Scheme, rule.Who.ID)
 		}
 		c.Limits = append(c.Limits, rule)
 	}

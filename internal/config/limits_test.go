@@ -89,6 +89,25 @@ func TestFigureWithoutItsRule(t *testing.T) {
 	}
 }
 
+func TestLimitWithWrongSeparator(t *testing.T) {
+	for rule, want := range map[string]bool{
+		"path:/billing;writes=10":  true,
+		"path:/billing; writes=10": true,
+		"sasl:ann:connections=1":   true,
+		"path:/billing,writes=10":  false,
+		"path:/a;b writes=10":      false,
+		"x509:CN=ann,O=shop":       false,
+	} {
+		c, _, err := load(t, "limit.billing="+rule, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(fmt.Sprint(c.Warnings), "limit.billing applies only to") != want {
+			t.Errorf("%s: the warnings are %q", rule, c.Warnings)
+		}
+	}
+}
+
 func TestChangedLimitRules(t *testing.T) {
 	start, _, err := load(t, "limit.file=path:/a writes=5", nil)
 	if err != nil {
