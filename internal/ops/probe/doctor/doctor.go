@@ -27,7 +27,7 @@ import (
 
 // Checks holds the names of the checks, causes before their effects. Scripts rely on them.
 var Checks = []string{"config", "myid", "addresses", "members", "ports", "peers", "disk", "logs", "lineage", "digests", "epochs",
-	"maxbuffer", "memory", "clock", "certificates", "watches", "connections", "limits", "library", "server"}
+	"maxbuffer", "memory", "clock", "certificates", "watches", "connections", "limits", "library", "server", "sequence"}
 
 // Options say what to examine.
 type Options struct {

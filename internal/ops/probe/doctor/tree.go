@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"time"
 
 	"paddock/internal/data/storage"
@@ -78,7 +79,7 @@ func (h *highest[K]) add(key K, value int64) {
 	}
 }
 
-// checkZnodes finds the largest things that must fit in a packet, and changes from the future.
+// checkZnodes finds the largest things that must fit in a packet, sequence counters near overflow, and changes from the future.
 func (e *exam) checkZnodes(s *server, v tree.View) {
 	root := v.Find("/")
 	start := highest[tree.Ref]{key: root}
@@ -87,7 +88,12 @@ func (e *exam) checkZnodes(s *server, v tree.View) {
 		r := todo[0]
 		data.add(r, int64(v.DataLen(r)))
 		children.add(r, v.ChildrenBytes(r))
-		changed.add(r, v.Persisted(r).Mtime)
+		stat := v.Persisted(r)
+		changed.add(r, stat.Mtime)
+		if near(int64(stat.Cversion), math.MaxInt32) {
+			e.find(note, "sequence", s, "the sequence counter of %s is at %d, and overflows at %d", v.Path(r), stat.Cversion, math.MaxInt32).
+				advise("Sequential creates below it will then fail, which breaks locks and queues. Move the application to a new parent znode.")
+		}
 		v.Children(r, func(child tree.Ref) { todo = append(todo, child) })
 	}
 	path := func(r tree.Ref) string { return cmp.Or(v.Path(r), "/") }
