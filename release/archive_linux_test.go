@@ -144,13 +144,24 @@ func TestManPages(t *testing.T) {
 	}
 }
 
-func TestSampleServesAPlainUser(t *testing.T) {
+func TestInstallFromArchive(t *testing.T) {
 	r := freshDebian(t)
-	run(t, "cp", "-a", unpack(t, native), r.dir+"/tmp/zk")
-	r.shell(t, "chown -R 4321 /tmp/zk")
+	r.shell(t, "install -d -o 4321 /home/reader")
+	run(t, "cp", built(t, native, "tar.gz"), r.dir+"/home/reader/paddock_"+version(t)+"_linux_amd64.tar.gz")
 	r.uid, r.gid = 4321, 4321
-	out := r.shell(t, "cd /tmp/zk; cp conf/zoo_sample.cfg conf/zoo.cfg; for c in start status stop; do bin/zkServer.sh $c; done; cat logs/*")
-	contains(t, out, "Mode: standalone")
+	out := r.shell(t, "export HOME=/home/reader; cd\n"+printed(t, "(?s)(tar -xzf .*?)```")+`
+		paddock cli create /orders kept-value
+		sed -i /^clientPortAddress/d conf/zoo.cfg
+		zkServer.sh restart
+		zkServer.sh stop
+		mv ~/paddock-data ~/moved
+		sed -i s/paddock-data/moved/ conf/zoo.cfg
+		zkServer.sh start
+		paddock cli get /orders
+		zkServer.sh stop
+		cat logs/*`)
+	contains(t, out, "Mode: standalone", "kept-value")
+	only(t, r.dir+"/home/reader/moved/version-2/log.1")
 	if strings.Contains(out, "level=WARN") {
 		t.Errorf("the sample causes a warning:\n%s", out)
 	}
