@@ -29,7 +29,7 @@ pass --auth with an identity from admin.operators. Unless admin.operatorsOnly is
 an identity that can modify every znode also works.`
 
 func adminCommand() *cobra.Command {
-	return commandGroup("admin", "end sessions, list followers, show and change settings",
+	return commandGroup("admin", "end sessions, list followers, take snapshots, show and change settings",
 		controlCommand("end-session SESSION", "end a session, and delete its ephemeral znodes", `End a session and release its locks. Any server can end any session, except another
 server's local sessions. The client finds out after a delay, so first stop a lock holder
 that may still be working. Most clients open a new session immediately; to stop a
@@ -41,6 +41,10 @@ List all servers in --admin, because each knows only its own connections.`+right
 		controlCommand("followers", "list the leader's followers with their lag", `List the other servers as the leader sees them. Lag is the number of proposed
 transactions that a follower has not yet acknowledged.
 --admin must include the leader.`, cobra.NoArgs, listFollowers),
+		controlCommand("log-level LEVEL", "change the log level until the next restart",
+			`Set the log level of each server in --admin to error, warn, info or debug.`+rightsHelp, cobra.ExactArgs(1), setLogLevel, authFlag),
+		controlCommand("snapshot", "write a snapshot now", `Make each server in --admin write a snapshot to its data directory, and wait up to
+ten minutes for it. The servers keep serving.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
 		controlCommand("settings [KEY...]", "print effective settings and their sources",
 			`Print each setting's effective value and its source. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
 		controlCommand("set KEY=VALUE...", "change client limits and timeouts until the next restart", `Change client limits and timeouts on each server in --admin. Each server applies the

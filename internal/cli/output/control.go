@@ -53,6 +53,11 @@ func (c Control) Closed(k control.Closed) error {
 	return c.line(k, "closed the connection from %s; session %s stays", k.Address, k.Session)
 }
 
+// Snapshot writes one line.
+func (c Control) Snapshot(server string) error {
+	return c.line(map[string]string{"server": server}, "%s  wrote a snapshot", server)
+}
+
 // Members writes the result of keep-members.
 func (c Control) Members(m control.Members) error {
 	verb := "removed"

@@ -18,6 +18,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
@@ -126,7 +127,7 @@ func (a Admin) get(ctx context.Context, u *url.URL, command string, answer any) 
 	}
 	err = a.do(req, command, answer)
 	if a.AsOwner && Unauthorized(err) { // most questions need no proof, and should not wait for the server's disk
-		err = a.doAsOwner(req.Clone(ctx), command, answer)
+		err = a.doAsOwner(u, req.Clone(ctx), command, answer)
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "read" || errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: this may be the client port, or a port that requires TLS", err)
@@ -161,7 +162,9 @@ func (a Admin) post(ctx context.Context, u *url.URL, command string, body, answe
 // If the server has answered with an error, that is a *Refusal.
 func (a Admin) Do(req *http.Request, command string, answer any) error {
 	if a.AsOwner {
-		return a.doAsOwner(req, command, answer)
+		commands := *req.URL
+		commands.Path = path.Dir(commands.Path)
+		return a.doAsOwner(&commands, req, command, answer)
 	}
 	return a.do(req, command, answer)
 }
@@ -172,6 +175,9 @@ func (a Admin) dial(ctx context.Context, network, addr string) (net.Conn, error)
 	}
 	return (&net.Dialer{Timeout: patience}).DialContext(ctx, network, addr)
 }
+
+// plainText stands for the command of a route that responds with text instead of JSON.
+const plainText = ""
 
 func (a Admin) do(req *http.Request, command string, answer any) error {
 	t := &http.Transport{DialContext: a.dial, DisableKeepAlives: true, TLSHandshakeTimeout: patience, ExpectContinueTimeout: patience}
@@ -188,6 +194,9 @@ func (a Admin) do(req *http.Request, command string, answer any) error {
 	switch foreign := json.Unmarshal(body, &head) != nil || head.Command != command; {
 	case err != nil:
 		return err
+	case command == plainText && res.StatusCode == http.StatusOK:
+	case command == plainText:
+		return &Refusal{Status: res.StatusCode, Text: strings.TrimSpace(string(body))}
 	case foreign && res.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%s, but not from an admin server, or its admin.allowedHosts lacks this name", res.Status)
 	case foreign:

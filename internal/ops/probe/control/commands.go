@@ -134,24 +134,25 @@ type Settings struct {
 
 // Settings returns all settings of the servers that answer, and the errors of the others.
 func (a Admin) Settings(ctx context.Context) ([]Settings, error) {
-	return a.each(ctx, func(ctx context.Context, u *url.URL, s *Settings) error { return a.get(ctx, u, "settings", s) })
+	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error { return a.get(ctx, u, "settings", s) })
 }
 
 // Change changes settings of all servers until their next start. A nil value is that of the last
 // start. It returns what has changed where it worked, and the errors of the other servers.
 func (a Admin) Change(ctx context.Context, values map[string]*string) ([]Settings, error) {
-	return a.each(ctx, func(ctx context.Context, u *url.URL, s *Settings) error {
+	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error {
 		return a.post(ctx, u, "change_settings", values, s)
 	})
 }
 
-func (a Admin) each(ctx context.Context, ask func(context.Context, *url.URL, *Settings) error) (done []Settings, err error) {
+func (a Admin) each(ctx context.Context, timeout time.Duration,
+	ask func(context.Context, *url.URL, *Settings) error) (done []Settings, err error) {
 	urls, err := a.URLs()
 	if err != nil {
 		return nil, err
 	}
 	var failures Failures
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	all, errs := make([]Settings, len(urls)), make([]error, len(urls))
 	words.InParallel(len(urls), func(i int) { errs[i] = ask(ctx, urls[i], &all[i]) })

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"syscall"
 
@@ -33,13 +32,12 @@ func (a Admin) proofPlace(ctx context.Context, u *url.URL) (place proofPlace, er
 	return place, err
 }
 
-// prove returns the token for a request to the URL command on c.
-func (a Admin) prove(ctx context.Context, command url.URL, c net.Conn) (token string, withdraw func(), err error) {
+// prove returns the token for a request on c to the admin server at u.
+func (a Admin) prove(ctx context.Context, u *url.URL, c net.Conn) (token string, withdraw func(), err error) {
 	if !sock.IsLocal(c) {
 		return "", nil, owner.ErrOtherHost
 	}
-	command.Path = path.Dir(command.Path)
-	place, err := a.proofPlace(ctx, &command)
+	place, err := a.proofPlace(ctx, u)
 	if err != nil {
 		return "", nil, err
 	}
@@ -49,15 +47,16 @@ func (a Admin) prove(ctx context.Context, command url.URL, c net.Conn) (token st
 	return owner.Prove(place.DataDir, c)
 }
 
-// doAsOwner is do with a proof. Without one the request is sent too, because its credentials may suffice.
-func (a Admin) doAsOwner(req *http.Request, command string, answer any) error {
+// doAsOwner is do with a proof for the admin server at u.
+// Without one the request is sent too, because its credentials may suffice.
+func (a Admin) doAsOwner(u *url.URL, req *http.Request, command string, answer any) error {
 	ctx := req.Context()
 	c, err := a.dial(ctx, "tcp", hostPort(req.URL))
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	token, withdraw, unproved := a.prove(ctx, *req.URL, c)
+	token, withdraw, unproved := a.prove(ctx, u, c)
 	if unproved == nil {
 		defer withdraw()
 		req.Header.Set(owner.Header, token)
