@@ -44,7 +44,8 @@ transactions that a follower has not yet acknowledged.
 		controlCommand("log-level LEVEL", "change the log level until the next restart",
 			`Set the log level of each server in --admin to error, warn, info or debug.`+rightsHelp, cobra.ExactArgs(1), setLogLevel, authFlag),
 		controlCommand("snapshot", "write a snapshot now", `Make each server in --admin write a snapshot to its data directory, and wait up to
-ten minutes for it. The servers keep serving.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
+ten minutes for it. The servers keep serving, and do not start a new transaction log.
+If that log was deleted, later writes are at risk: see docs/data/storage.md.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
 		controlCommand("settings [KEY...]", "print effective settings and their sources",
 			`Print each setting's effective value and its source. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
 		controlCommand("set KEY=VALUE...", "change client limits and timeouts until the next restart", `Change client limits and timeouts on each server in --admin. Each server applies the
@@ -247,6 +248,8 @@ func (c *controlFlags) warnOfRule(name, text string, servers []control.Settings)
 	matches := func(s control.Settings) bool { return !slices.Contains(s.Unmatched, key) }
 	switch {
 	case slices.ContainsFunc(servers, matches):
+	case strings.Contains(rule.Who.ID, ";"):
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: put a space or a comma before each limit, not a semicolon.\n", key)
 	case rule.Who.Scheme == limit.Path:
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A rule names the root of a subtree, "+
 			"with the clients' chroot.\n", key, rule.Who.ID)

@@ -56,6 +56,8 @@ func TestAdminCommands(t *testing.T) {
 	want("settings maxClientCnxns server.1", 0, `^(\S+ +maxClientCnxns=70 .*zoo\d.cfg:\d+\n\S+ +server.1=127.* .*\n){2}$`)
 	want("settings maxClientCnxn", 1, `no setting "maxClientCnxn"`)
 	want("set maxClientCnxns=5", 0, `^(\S+ +maxClientCnxns=5 .*\n){2}$`) // as the owner of the files
+	want("set limit.typo=path:/closed;writes=10", 0, "not a semicolon")
+	want("reset limit.typo", 0, "limit.typo")
 	want("set maxClientCnxns 5 ANN", 2, "KEY=VALUE")
 	want("set maxClientCnxns=5 --json ANN", 0, `^({"server":.*"key":"maxClientCnxns","value":"5","origin":"change_settings at .*\n){2}$`)
 	want("set limit.app=path:/app writes=5 ANN", 1, "nothing is changed: writes: unknown key; a rule must be one value")
