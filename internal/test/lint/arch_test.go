@@ -98,7 +98,7 @@ func TestWhatLibrariesLink(t *testing.T) {
 		foreign, may := regexp.MustCompile(`^[^/]+\.`), regexp.MustCompile(`^(`+allowed+`)/`)
 		for linked := []string{module + "/" + pkg}; len(linked) > 0; linked = linked[1:] {
 			for _, name := range imports[linked[0]] {
-				if foreign.MatchString(name) && !may.MatchString(name) {
+				if foreign.MatchString(name) && !may.MatchString(name) && !strings.HasPrefix(name, module+"/") {
 					t.Errorf("%s links %s through %s", pkg, name, linked[0])
 				}
 				if !slices.Contains(linked, name) {
