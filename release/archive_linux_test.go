@@ -83,7 +83,8 @@ func checkParts(t *testing.T, program, sbom, licences string) {
 		contains(t, linked, "\t"+m.Name+"\t"+m.Version)
 		contains(t, licences, "==== "+m.Name+":")
 	}
-	contains(t, licences, "==== paddock: LICENSE", "==== paddock: NOTICE", "The Go Authors")
+	own := "==== " + strings.TrimSpace(run(t, "go", "list", "-C", repository, "-m"))
+	contains(t, licences, own+": LICENSE", own+": NOTICE", "The Go Authors")
 }
 
 // installWheel returns a new environment of Python. pip must find the wheel of this machine among all files of the release.

@@ -122,7 +122,7 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 	write(t, string(p), fmt.Sprintf(`{name: checked, volumes: {data: {}}, services: {
   zk: {image: %q, environment: {ZOO_4LW_COMMANDS_WHITELIST: "srvr,ruok"}, volumes: ["data:/bitnami"], healthcheck: {test: %q, interval: 1s}},
   next: {image: %[1]q, command: [sh, -c, "zkCli.sh -server zk create /started; exec sleep 600"], stop_signal: SIGKILL,
-    depends_on: {zk: {condition: service_healthy}}}}}`, "paddock:"+version(t)+"-shell", checks[0]))
+    depends_on: {zk: {condition: service_healthy}}}}}`, imageName+":"+version(t)+"-shell", checks[0]))
 	p.run(t, "up --detach")
 	p.await(t, "exec zk zkCli.sh ls /", "started")
 	for _, check := range checks {
@@ -146,7 +146,7 @@ func TestComposeWithPeoplesUsers(t *testing.T) {
 	startDocker(t)
 	p := newProject(t, t.TempDir()+"/compose.yaml")
 	write(t, string(p), fmt.Sprintf(`{name: users, volumes: {data: {}},
-  services: {zk: {image: %q, user: root, volumes: ["data:/bitnami/zookeeper"]}}}`, "paddock:"+version(t)+"-shell"))
+  services: {zk: {image: %q, user: root, volumes: ["data:/bitnami/zookeeper"]}}}`, imageName+":"+version(t)+"-shell"))
 	p.run(t, "up --detach")
 	p.await(t, "exec zk zkCli.sh create /kept", "Created /kept")
 	for user, ids := range map[string]string{
@@ -162,7 +162,7 @@ func TestComposeWithAnUnknownImagesVolume(t *testing.T) {
 	p := newProject(t, t.TempDir()+"/compose.yaml")
 	up := func(variables string) {
 		write(t, string(p), fmt.Sprintf(`{name: unknown, volumes: {data: {}},
-  services: {zk: {image: %q, user: root, environment: [%s], volumes: ["data:%s"]}}}`, "paddock:"+version(t), variables, old))
+  services: {zk: {image: %q, user: root, environment: [%s], volumes: ["data:%s"]}}}`, imageName+":"+version(t), variables, old))
 		p.run(t, "up --detach")
 	}
 	up("ZOO_DATA_DIR=" + old + ", ZOO_DATA_LOG_DIR=" + old)
@@ -180,7 +180,7 @@ func TestComposeWithoutALogVolume(t *testing.T) {
 	p := newProject(t, t.TempDir()+"/compose.yaml")
 	up := func(variable string) {
 		write(t, string(p), fmt.Sprintf(`{name: half, volumes: {data: {}},
-  services: {zk: {image: %q, environment: [%s], volumes: ["data:/data"]}}}`, "paddock:"+version(t), variable))
+  services: {zk: {image: %q, environment: [%s], volumes: ["data:/data"]}}}`, imageName+":"+version(t), variable))
 		p.run(t, "up --detach")
 	}
 	up("")
@@ -235,7 +235,7 @@ func TestComposeFromConfluent(t *testing.T) {
 				up("confluent", tc.before)
 				p.await(t, cli+"create /kept", "Created /kept")
 			}
-			up("paddock:"+version(t), tc.after)
+			up(imageName+":"+version(t), tc.after)
 			p.await(t, tc.command, tc.want)
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -63,7 +64,7 @@ func (r *release) image(w io.Writer, b *binary) error {
 	return r.writeImage(w, b, r.version, r.imageConfig(), imageFiles(b))
 }
 
-// writeImage writes an OCI image layout for the name paddock:tag.
+// writeImage writes an OCI image layout for imageName with a tag.
 func (r *release) writeImage(w io.Writer, b *binary, tag string, settings oci.ImageConfig, layers ...[]file) error {
 	var l layout
 	var blobs []oci.Descriptor
@@ -79,7 +80,7 @@ func (r *release) writeImage(w io.Writer, b *binary, tag string, settings oci.Im
 		blobNames = append(blobNames, blobName(blob))
 		rootFS.DiffIDs = append(rootFS.DiffIDs, digest.FromBytes(layer.Bytes()))
 	}
-	platform, schema, name := oci.Platform{OS: b.os, Architecture: b.arch}, specs.Versioned{SchemaVersion: 2}, "paddock:"+tag
+	platform, schema, name := oci.Platform{OS: b.os, Architecture: b.arch}, specs.Versioned{SchemaVersion: 2}, imageName+":"+tag
 	config := l.blob(oci.MediaTypeImageConfig, encode(dockerImage{
 		Created: &r.time, Platform: platform, Config: dockerConfig{settings, health}, RootFS: rootFS,
 	}))
@@ -87,7 +88,11 @@ func (r *release) writeImage(w io.Writer, b *binary, tag string, settings oci.Im
 		Versioned: schema, MediaType: oci.MediaTypeImageManifest, Config: config, Layers: blobs,
 	}))
 	manifest.Platform = &platform
-	manifest.Annotations = map[string]string{oci.AnnotationRefName: tag, "io.containerd.image.name": "docker.io/library/" + name}
+	fullName := name
+	if !strings.Contains(name, "/") {
+		fullName = "docker.io/library/" + name // containerd does not expand short names
+	}
+	manifest.Annotations = map[string]string{oci.AnnotationRefName: tag, "io.containerd.image.name": fullName}
 	index := oci.Index{Versioned: schema, MediaType: oci.MediaTypeImageIndex, Manifests: []oci.Descriptor{manifest}}
 	l.add(oci.ImageIndexFile, encode(index))
 	l.add(oci.ImageLayoutFile, encode(oci.ImageLayout{Version: oci.ImageLayoutVersion}))
@@ -119,7 +124,7 @@ func imageFiles(b *binary) []file {
 }
 
 func (r *release) imageConfig() oci.ImageConfig {
-	return oci.ImageConfig{
+	config := oci.ImageConfig{
 		User:         fmt.Sprintf("%d:%[1]d", imageUser),
 		Entrypoint:   []string{"/usr/bin/paddock"},
 		Cmd:          []string{"container"},
@@ -132,6 +137,10 @@ func (r *release) imageConfig() oci.ImageConfig {
 			oci.AnnotationVersion: r.version, oci.AnnotationLicenses: license,
 		},
 	}
+	if homePage != "" {
+		config.Labels[oci.AnnotationSource] = homePage
+	}
+	return config
 }
 
 // A layout is the files of an image.

@@ -75,7 +75,7 @@ func podAddress(ordinal int) string { return fmt.Sprintf("192.0.2.%d", 10+ordina
 
 func (s *statefulSet) newPod(t *testing.T, ordinal int) *pod {
 	p := &pod{container: s.Spec.Template.Spec.Containers[0], address: podAddress(ordinal)}
-	if want := "paddock:" + version(t); p.Image != want {
+	if want := imageName + ":" + version(t); p.Image != want {
 		t.Fatalf("the manifest names the image %s, want %s", p.Image, want)
 	}
 	p.root, p.args = unpackImage(t)

@@ -56,6 +56,7 @@ func (r *release) rpm(w io.Writer, b *binary) error {
 func (r *release) describe(b *binary) (*nfpm.Info, error) {
 	info := &nfpm.Info{
 		Name: "paddock", Version: r.version, Arch: b.arch, MTime: r.time, License: license, Maintainer: "The paddock project",
+		Homepage:    homePage,
 		Description: summary + "\nA replacement for Apache ZooKeeper 3.9 with the same protocols and files.",
 	}
 	info.Scripts = nfpm.Scripts{PostInstall: "files/postinstall.sh", PreRemove: "files/preremove.sh"}

@@ -66,7 +66,7 @@ func TestQuickStartFromGitURL(t *testing.T) {
 	run(t, "git", "init", "-q", "--bare", "-b", "main", dir+"/paddock.git")
 	// Under sudo, the repository is another user's.
 	run(t, "git", "-c", "safe.directory=*", "-C", top, "push", "-q", dir+"/paddock.git", "HEAD:refs/heads/main")
-	script := strings.Replace(printed(t, "(?s)(git clone .*?)```"), "https://git.example.com/team", "file://"+dir, 1)
+	script := strings.Replace(printed(t, "(?s)(git clone .*?)```"), printed(t, `git clone (\S+)`), "file://"+dir+"/paddock.git", 1)
 	install := exec.Command("sh", "-ec", script+"rm -rf paddock")
 	install.Dir = t.TempDir()
 	install.Env = append(install.Environ(), "GOBIN="+dir+"/bin")

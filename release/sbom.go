@@ -22,7 +22,7 @@ func (r *release) sbom(w io.Writer, b *binary) error {
 	if err != nil {
 		return err
 	}
-	program := component("paddock", r.version)
+	program := component(info.Main.Path, r.version)
 	program.Type = cdx.ComponentTypeApplication
 	program.Licenses = &cdx.Licenses{{License: &cdx.License{ID: license}}}
 	program.Hashes = &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(b.data))}}

@@ -41,6 +41,9 @@ func (r *release) wheel(w io.Writer, b *binary) error {
 	info := r.wheelStem() + ".dist-info/"
 	metadata := fmt.Sprintf("Metadata-Version: 2.1\nName: %s\nVersion: %s\nSummary: %s\nLicense: %s\n",
 		wheelProject, r.version, summary, license)
+	if homePage != "" {
+		metadata += "Home-page: " + homePage + "\n"
+	}
 	description := "Wheel-Version: 1.0\nGenerator: paddock\nRoot-Is-Purelib: false\n"
 	for _, platform := range wheelPlatforms[b.os+"/"+b.arch] {
 		description += "Tag: py3-none-" + platform + "\n"

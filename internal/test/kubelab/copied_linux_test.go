@@ -87,7 +87,7 @@ func TestTemplateTakesOtherForms(t *testing.T) {
 func TestTemplateHasTexts(t *testing.T) {
 	useHelm(t)
 	for flags, text := range map[string]string{
-		"--values=testdata/copied.yaml --set=image.tag=0.1.0-shell,customLivenessProbe.exec.command={/bin/bash}":        `image: "paddock:0.1.0-shell"`,
+		"--values=testdata/copied.yaml --set=image.tag=0.1.0-shell,customLivenessProbe.exec.command={/bin/bash}":        `image: "` + imageName + `:0.1.0-shell"`,
 		"--set-json=image.tag=3.8 --set=image.repository=bitnami/zookeeper":                                             `image: "` + thisImage + `"`,
 		"--set=image.repository=signoz/zookeeper,image.tag=3.7.1,metrics.service.enabled=true":                          `image: "` + thisImage + `"`,
 		"--set=serviceAccount.create=false,serviceAccount.name=zk,serviceAccount.grantTo=zk":                            "{kind: ServiceAccount, name: zk,",

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	thisImage     = "paddock:" + buildinfo.Version
+	imageName     = "paddock" // release/rename.sh sets it
+	thisImage     = imageName + ":" + buildinfo.Version
 	shellTag      = buildinfo.Version + "-shell"
 	earlierImage  = "paddock:earlier"  // of the release be64646
 	previousImage = "paddock:previous" // of e7dcb21, the first release with the chart

@@ -71,7 +71,7 @@ func TestObjects(t *testing.T) {
 		"podAntiAffinityPreset=hard,pdb.minAvailable=60%,networkPolicy.allowExternal=false,nameOverride=zk,service.type=NodePort": {
 			"requiredDuringScheduling", "minAvailable: 60%", `shop-zk-client: "true"`, "type: NodePort"},
 		"replicaCount=1,persistence.existingClaim=mine,fullnameOverride=zk,global.imageRegistry=registry.example,image.pullSecrets={key}": {
-			"claimName: mine", "zk-0.zk-headless.objects.svc.cluster.local", "registry.example/" + thisImage, "- name: key"},
+			"claimName: mine", "zk-0.zk-headless.objects.svc.cluster.local", "registry.example/paddock:" + buildinfo.Version, "- name: key"},
 		"networkPolicy.allowExternalEgress=false,networkPolicy.extraEgress[0].ports[0].port=88":      {"{port: 53, protocol: UDP}", "{port: 6443}", "port: 88"},
 		"backup.enabled=false,backup.target=s3://a/b,containerPorts.tls=2181,persistence.size=500Mi": {`storage: "500Mi"`},
 		"restore.from=s3://a/b,restore.at=0x1f,restore.existingSecret=old,backup.keepFor=7d": {

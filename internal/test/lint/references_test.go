@@ -27,8 +27,8 @@ func TestNoDeadReferences(t *testing.T) {
 	}
 }
 
-// notOurText lists build output, and files whose text comes from other projects.
-var notOurText = []string{"bin/paddock", "paddock", "dist", "LICENSE", "interop/kazoo/exclusions.txt"}
+// notOurText lists build output, files whose text comes from other projects, and a script that rewrites and deletes other files.
+var notOurText = []string{"bin/paddock", "paddock", "dist", "LICENSE", "interop/kazoo/exclusions.txt", "release/rename.sh"}
 
 // foreignKeysPage names the settings of other programs.
 const foreignKeysPage = "docs/operate/applications.md"

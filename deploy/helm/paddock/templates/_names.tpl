@@ -36,13 +36,20 @@ metadata:
 {{- end }}
 
 {{/* The repository and the tag in a copy of bitnami's values count as not given. The tag of any
-paddock holds, also of an earlier one. ZooKeeper's tags begin with 3. */}}
+paddock holds, also of an earlier one. ZooKeeper's tags begin with 3.
+
+release/rename.sh records the published image in an annotation. It replaces the name paddock only if
+no registry is given, so that mirrors keep their paths. Bitnami's default registry counts as not given. */}}
 {{- define "paddock.image" -}}
 {{- $i := deepCopy .Values.image -}}
+{{- $published := .Chart.Annotations.image -}}
 {{- if regexMatch "(^|/)(bitnami[a-z]*|signoz)/zookeeper$" $i.repository }}
 {{- $isOurTag := regexMatch `^[0-2]\.\d+\.\d+` (toString $i.tag) }}
 {{- $i = dict "registry" $i.registry "repository" "paddock" "tag" ($isOurTag | ternary $i.tag "") }}
+{{- if and $published (eq (toString $i.registry) "docker.io") }}{{ $_ := unset $i "registry" }}{{ end -}}
 {{- end -}}
+{{- $registry := (.Values.global).imageRegistry | default $i.registry -}}
+{{- if and $published (not $registry) (eq $i.repository "paddock") }}{{ $_ := set $i "repository" $published }}{{ end -}}
 {{- if contains "-debian-" (toString $i.tag) }}{{ $_ := unset $i "tag" }}{{ end -}}
 {{- include "paddock.imageName" (list . (merge $i (dict "tag" .Chart.AppVersion))) -}}
 {{- end }}

@@ -17,7 +17,7 @@
     {{- fail (printf "%s: the image has neither curl nor cub. Set %s=null and %s.enabled=true, for the chart's own probe" $name $name (trimPrefix "custom" $name | untitle)) -}}
   {{- end -}}
   {{- if and $runsShell (include "paddock.image" $ | hasSuffix (print ":" $.Chart.AppVersion)) -}}
-    {{- fail (printf "%s: the image has no shell. Remove this probe, or set image.repository=paddock and image.tag=%s-shell" $name $.Chart.AppVersion) -}}
+    {{- fail (printf "%s: the image has no shell. Remove this probe, or set image.tag=%s-shell" $name $.Chart.AppVersion) -}}
   {{- end -}}
 {{- end -}}
 {{- if and $v.namespaceOverride (ne $v.namespaceOverride .Release.Namespace) }}{{ fail "namespaceOverride: the objects are in the release's namespace. Use --namespace" }}{{ end -}}
