@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# One job for each group of stages. .ci/run says what the groups are, and installs what they need.
+# One job for each group of stages but quick, which the gate includes. .ci/run says what the groups are, and installs what they need.
 name: CI
 
 on:
   push:
     branches: [main]
-    tags: ['v*']
   pull_request:
   workflow_dispatch:
 
@@ -23,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [gate, quick, long, external]
+        group: [gate, long, external]
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container:
@@ -42,7 +41,7 @@ jobs:
       - name: Let git read the checkout of the runner's user
         run: git config --global --add safe.directory '*'
       - if: matrix.group == 'external'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: .ci/run "$GROUP"
@@ -58,5 +57,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: go test ./...

@@ -78,7 +78,9 @@ func TestVersionIsFoundEverywhere(t *testing.T) {
 func TestWorkflowHasEveryGroup(t *testing.T) {
 	var groups []string
 	for _, m := range regexp.MustCompile(`(?m)^\t\[(\w+)\]='`).FindAllStringSubmatch(readText(t, ".ci/run"), -1) {
-		groups = append(groups, m[1])
+		if m[1] != "quick" { // the gate includes it
+			groups = append(groups, m[1])
+		}
 	}
 	want := "group: [" + strings.Join(groups, ", ") + "]\n"
 	if !strings.Contains(readText(t, ".github/workflows/ci.yml"), want) {
