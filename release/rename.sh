@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Rewrites the checkout for the project's public address: `release/rename.sh ADDRESS IMAGE`.
-# It needs git, gofmt and Perl, uses no network and commits nothing. See docs/internals/releasing.md.
+# It needs git, Go and Perl, uses no network and commits nothing. See docs/internals/releasing.md.
 #
 # shellcheck disable=SC2016 # Perl expands the variables in the substitutions.
 set -euo pipefail
@@ -93,13 +93,14 @@ if [ "$module" != paddock ]; then
 fi
 changes=$(git status --porcelain)
 [ -z "$changes" ] || fail "the checkout has uncommitted changes: commit or stash them first"
-hash gofmt perl
+hash go gofmt perl
 
 trap 'git checkout -q -- .' EXIT # the checkout was clean, so this reverts only a partial rewrite
 rename_module
 rename_image
 update_manual
 git diff -z --name-only --diff-filter=M -- '*.go' | xargs -0 gofmt -w
+git diff -z --name-only -- '*go.mod' | xargs -0 -n 1 go mod edit -fmt
 trap - EXIT
 
 echo "Renamed the module to $address and the image to $image. Review the changes and commit them."

@@ -45,6 +45,7 @@ func TestSecondRenameChangesNothing(t *testing.T) {
 
 func TestRenamedClonePassesLint(t *testing.T) {
 	equal(t, sh(t, clone, "git ls-files -z '*.go' | xargs -0 gofmt -l"), "")
+	sh(t, clone, `for file in $(git ls-files '*go.mod'); do go mod edit -print "$file" | diff "$file" -; done`)
 	sh(t, clone, "go test -vet=off ./internal/test/lint")
 }
 
