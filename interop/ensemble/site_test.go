@@ -51,8 +51,9 @@ func newSite(t *testing.T, app application, kinds string) *site {
 	}
 	c.flags = app.maxBuffer
 	s := &site{cluster: c, app: app, sessions: sessions{}}
-	must(t, os.Symlink(c.dir, siteDir))
-	t.Cleanup(func() { os.Remove(siteDir) })
+	// The link is replaced and never removed, or a dying process of the previous site could create a directory in its place.
+	must(t, os.Symlink(c.dir, siteDir+".new"))
+	must(t, os.Rename(siteDir+".new", siteDir))
 	must(t, os.Mkdir(filepath.Join(siteDir, "shared"), 0o700))
 
 	names := "127.0.0.1 localhost\n"
