@@ -217,10 +217,10 @@ func TestComposeFromConfluent(t *testing.T) {
 		"named volumes":        {false, named + "log:/var/lib/zookeeper/log", named + "log:/var/lib/zookeeper/log", cli + "ls /", kept},
 		"listed paths":         {false, none, listed, cli + "ls /", kept},
 		"listed below a mount": {false, parent, parent + listed, cli + "ls /", kept},
-		"below a volume":       {false, parent, parent, "logs", "only the empty directories"},
-		"below a directory":    {false, "./zk:/var/lib/zookeeper", "./zk:/var/lib/zookeeper", "logs", "only the empty directories"},
+		"below a volume":       {false, parent, parent, "logs", "only the empty mount points"},
+		"below a directory":    {false, "./zk:/var/lib/zookeeper", "./zk:/var/lib/zookeeper", "logs", "only the empty mount points"},
 		"anonymous logs":       {false, named, named, "logs", "the transaction logs were in /var/lib/zookeeper/log"},
-		"no mount":             {false, none, none, "logs", "the data is on that one's anonymous volumes"},
+		"no mount":             {false, none, none, "logs", "the data is on that container's anonymous volumes"},
 		"a first start":        {true, none, none, cli + "ls /", "[zookeeper]"},
 		"on a new volume":      {true, none, parent, cli + "ls /", "[zookeeper]"},
 	} {

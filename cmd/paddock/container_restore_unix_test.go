@@ -128,7 +128,7 @@ func TestNewSingleServerBeginsWithBackup(t *testing.T) {
 
 			p.env = []string{"ZOO_RESTORE_FROM=" + late, "ZOO_RESTORE_AT=0x3", fmt.Sprint("ZOO_STANDALONE_ENABLED=", standalone)}
 			p.start(1)
-			p.waits(1, "the backup cannot be restored")
+			p.waits(1, "failed to restore the backup")
 			if out, err := p.scheduledBackup(1, t.TempDir()); err == nil {
 				t.Fatalf("a server that waits is backed up: %s", out)
 			}

@@ -53,12 +53,12 @@ func TestOnlyAnObserverHasData(t *testing.T) {
 	p.start(1, 2)
 	p.waits(1, "the servers [3] may have data")
 	p.start(3)
-	p.waits(1, "only the servers [3] have data, and they have no vote")
-	p.recover(3, "this server is no voter")
+	p.waits(1, "only the servers [3] have data, and they are not voters")
+	p.recover(3, "this server is not a voter")
 	p.kill(1, 2, 3)
 	p.all[3].line = voter
 	p.start(1, 2, 3)
-	p.waits(3, "are not those of the configuration")
+	p.waits(3, "differs from the configuration")
 	p.recover(3, "recovered")
 	p.have(3, 1, 2, 3)
 }
@@ -108,7 +108,7 @@ func TestNoFixedListAfterKeepMembers(t *testing.T) {
 	myid(3, "3 needs members.managed: the members are [1] []")
 	p.kill(3)
 	p.plain = []int{3}
-	if out, err := p.command(3).CombinedOutput(); err == nil || !strings.Contains(string(out), "may form a second ensemble") {
+	if out, err := p.command(3).CombinedOutput(); err == nil || !strings.Contains(string(out), "risks a split brain") {
 		t.Errorf("a start with a fixed list: %v: %s", err, out)
 	}
 	p.plain = nil
@@ -159,7 +159,7 @@ func TestMembersStayWithoutADowngradeGuard(t *testing.T) {
 		extra string
 	}{{5, ""}, {3, "reconfigEnabled=true"}} {
 		p.size, p.extra = c.size, c.extra
-		if out, err := p.command(2).CombinedOutput(); err == nil || !strings.Contains(string(out), "do not mount that file") {
+		if out, err := p.command(2).CombinedOutput(); err == nil || !strings.Contains(string(out), "instead of mounting it") {
 			t.Errorf("a start with %v: %v: %s", c, err, out)
 		}
 	}
@@ -195,8 +195,8 @@ func TestClientsChangeTheMembersWithoutADowngradeGuard(t *testing.T) {
 	p.extra += " members.found=false"
 	block(1, 2)
 	p.start(1, 2)
-	p.waits(1, "does not vote until it has copied a leader's")
-	p.waits(2, "does not vote until it has copied a leader's")
+	p.waits(1, "does not vote until it has synced from a leader")
+	p.waits(2, "does not vote until it has synced from a leader")
 }
 
 func TestMountedConfigurationIsManaged(t *testing.T) {

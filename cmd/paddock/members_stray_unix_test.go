@@ -17,7 +17,7 @@ func TestMembersBeginNoEnsembleBesideFiles(t *testing.T) {
 	must(t, os.WriteFile(data+"/old/version-2/snapshot.5", nil, 0o644))
 	p.start(1, 2, 3)
 	p.waits(1, "set ZOO_DATA_DIR="+data+"/old")
-	p.waits(2, "the servers [1] have found ZooKeeper's files")
+	p.waits(2, "the servers [1] found ZooKeeper data files")
 
 	// Beside the same files, an empty member copies a leader's tree.
 	p.kill(1)

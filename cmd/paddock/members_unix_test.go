@@ -366,7 +366,7 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.start(2, 3)
 	p.waits(2, "only the servers [1] have data")
 	p.recover(2, "this server has no data")
-	p.recover(1, "would go on with the voters [1 2 3]", "--dry-run")
+	p.recover(1, "would continue with the voters [1 2 3]", "--dry-run")
 	p.waits(2, "only the servers [1] have data")
 	p.recover(1, "recovered")
 	p.have(3, 1, 2, 3)
@@ -376,20 +376,20 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.extra = "members.found=false readonlymode.enabled=true"
 	p.start(1, 2, 3)
 	p.waits(2, "this is not the first installation")
-	p.recover(2, "would go on", "--from", backup, "--dry-run")
+	p.recover(2, "would continue", "--from", backup, "--dry-run")
 	p.recover(2, "recovered", "--from", backup)
-	if strings.Contains(p.log(1), "are served reads") {
+	if strings.Contains(p.log(1), "serving read-only clients") {
 		t.Error("a server without data has served read-only clients")
 	}
 	p.have(3, 1, 2, 3)
 
 	// A list that is cut short changes no member by itself.
 	p.kill(1, 2, 3)
-	p.recover(1, "no server of paddock container runs", "--timeout=1ms")
+	p.recover(1, "server is running on this volume", "--timeout=1ms")
 	p.size = 1
 	p.start(1)
 	servertest.Await(t, "the client port", func() bool { return strings.Contains(process.Word(p.all[1].addr, "srvr"), "not currently serving") })
-	p.recover(1, "leaves out the voters [2,3]")
+	p.recover(1, "omits the voters [2,3]")
 	p.recover(1, "add --gone=2,3", "--gone=2", "--dry-run")
 	p.recover(1, "recovered", "--gone=2,3")
 	p.have(1, 1)
@@ -398,7 +398,7 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.size = 3
 	p.start(2, 3)
 	for _, id := range []int{2, 3} {
-		servertest.Await(t, "a replaced server to stay out", func() bool { return strings.Contains(p.log(id), "a recovery has replaced that by lineage") })
+		servertest.Await(t, "a replaced server to stay out", func() bool { return strings.Contains(p.log(id), "a recovery has replaced that with lineage") })
 	}
 	p.have(1, 1)
 
@@ -409,10 +409,10 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.start(2)
 	p.recover(2, "neither --gone nor --from", "--take-back", "--gone=1")
 	p.recover(2, "This was a dry run", "--take-back", "--dry-run")
-	p.recover(2, "server 1 of the recovered ensemble still runs", "--take-back")
+	p.recover(2, "server 1 of the recovered ensemble is still running", "--take-back")
 	p.lose(1)
 	p.recover(3, "The recovery is taken back", "--take-back")
-	p.recover(3, "This server stays out for no recovery", "--take-back")
+	p.recover(3, "No recovery has excluded this server", "--take-back")
 	p.recover(2, "The recovery is taken back", "--take-back")
 	p.start(1)
 	p.have(3, 1, 2, 3)

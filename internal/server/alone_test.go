@@ -27,7 +27,7 @@ func TestDataOfAServerAloneStay(t *testing.T) {
 			c.Start(2, 3)
 			c.Leader()
 			c.fill(c.connect(2), "others", tc.writes)
-			c.refuses("served alone", paths)
+			c.refuses("standalone", paths)
 		})
 	}
 }
@@ -69,7 +69,7 @@ func TestDataOfTheLastServerStay(t *testing.T) {
 		c.wipe(3)
 		c.Start(2, 3)
 		c.Leader()
-		c.refuses("began with an empty tree", paths)
+		c.refuses("initialized from an empty tree", paths)
 	})
 }
 

@@ -172,7 +172,7 @@ func TestDivergedMemberWaitsForAQuorum(t *testing.T) {
 		c.Kill(absent)
 		plant(c.Server(odd).Local().Tree(), "/stray")
 		c.create(c.connect(leader), "/one")
-		c.wantShut(odd, "no quorum says")
+		c.wantShut(odd, "no quorum has confirmed")
 		c.create(c.connect(leader), "/two")
 		if dirs := c.keptDirs(odd); len(dirs) > 0 || !c.holds(odd, "/stray") {
 			t.Errorf("it has copied the tree: %q", dirs)
@@ -195,7 +195,7 @@ func (c *cluster) loseSoundCopy() (odd, behind, empty int) {
 	c.Kill(behind)
 	plant(c.Server(odd).Local().Tree(), "/stray")
 	c.create(c.connect(empty), "/latest")
-	c.wantShut(odd, "no quorum says")
+	c.wantShut(odd, "no quorum has confirmed")
 	c.Kill(empty)
 	c.wipe(empty)
 	return odd, behind, empty
@@ -267,7 +267,7 @@ func TestEmptiedLeaderVotesForTheDivergedMember(t *testing.T) {
 		other := leader%2 + 1
 		plant(c.Server(leader).Local().Tree(), "/stray")
 		c.create(c.connect(leader), "/one")
-		c.wantShut(other, "no quorum says")
+		c.wantShut(other, "no quorum has confirmed")
 		c.Kill(leader)
 		c.wipe(leader)
 		c.Start(leader)
@@ -286,7 +286,7 @@ func TestDivergedLeaderStepsDown(t *testing.T) {
 			if atStart {
 				c.spoil(odd, "/stray")
 				c.Start(odd, 1)
-				c.wantShut(1, "no quorum says")
+				c.wantShut(1, "no quorum has confirmed")
 				c.Start(2)
 			} else {
 				c.Start()
@@ -341,7 +341,7 @@ func TestThreeTreesBecomeOne(t *testing.T) {
 				}
 				c.wantKept(s.ID, stray(s.ID))
 				copied := s.Local().Health().DigestStatus.Copied
-				steppedDown := len(s.Log.Lines("gave up the lead")) > 0
+				steppedDown := len(s.Log.Lines("stepped down as leader")) > 0
 				if copied == broughtAlong || steppedDown == broughtAlong {
 					t.Errorf("server %d: the copy counts: %v; it has stepped down: %v", s.ID, copied, steppedDown)
 				}

@@ -280,7 +280,7 @@ func TestSurvivorKeepsWritesOfRemovedServers(t *testing.T) {
 					c.must(err)
 					c.servesNobody(sid)
 					c.awaitReadiness(sid, why)
-				} else if err == nil || !strings.Contains(err.Error(), "has gone on without it") {
+				} else if err == nil || !strings.Contains(err.Error(), "continued without it") {
 					t.Fatalf("the start ends with %v", err)
 				}
 			}
@@ -290,7 +290,7 @@ func TestSurvivorKeepsWritesOfRemovedServers(t *testing.T) {
 				c.Start(removed...)
 				c.Leader()
 			}
-			isRefused("leads with the voters [1 2 3]")
+			isRefused("is the leader of the voters [1 2 3]")
 			c.create(c.connect(removed...), "/meanwhile")
 			c.kill(removed...)
 			if tc.extra == asEnsemble {
@@ -434,7 +434,7 @@ func TestSidesOfEqualSize(t *testing.T) {
 		c.kill(3, 4)
 		c.await("the end of the alarm", func() bool { return c.status(c.Addr(2))[0].State == words.Ready })
 		c.must(c.editList(4, 1, 2, 4))
-		c.staysOut(4, "a minority with an edited list")
+		c.staysOut(4, "a minority that continued with an edited server list")
 	})
 }
 
@@ -521,7 +521,7 @@ func TestReturningMajorityDoesNotSayThatItStaysOut(t *testing.T) {
 		c.must(c.editList(3, 3))
 		c.Leader() // it writes nothing, so the others need not wait for an operator
 		c.Start(2)
-		c.said(2, "has another history")
+		c.said(2, "has a different lineage")
 		time.Sleep(2 * time.Second)
 		c.Start(1)
 		c.has(2, "/missed")
@@ -533,6 +533,6 @@ func TestReturningMajorityDoesNotSayThatItStaysOut(t *testing.T) {
 
 		c.kill(1, 2)
 		c.Start(2)
-		c.staysOut(2, "a minority with an edited list") // without server 1, the operator needs the remedies
+		c.staysOut(2, "a minority that continued with an edited server list") // without server 1, the operator needs the remedies
 	})
 }

@@ -23,7 +23,7 @@ func TestExitStatusOfADanglingLink(t *testing.T) {
 		t.Skip(err)
 	}
 	_, err := storage.Open(storage.Options{DataDir: link, AutocreateDir: true})
-	if got := ExitStatus(err); got != 3 || !strings.Contains(err.Error(), "a link that leads nowhere?") {
+	if got := ExitStatus(err); got != 3 || !strings.Contains(err.Error(), "a dangling symlink?") {
 		t.Errorf("%v: %d, want 3", err, got)
 	}
 }

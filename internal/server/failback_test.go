@@ -178,7 +178,7 @@ func TestFailbackWithMisleadingClocks(t *testing.T) {
 					c.must(c.editList(3, 1, 2, 3))
 					c.Start(1, 2)
 					c.has(1, "/stale")
-					c.staysOut(3, "first save both")
+					c.staysOut(3, "first back up both")
 				}
 				c.keepSurvivor()
 			})

@@ -109,7 +109,7 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			other.servedAlone()
 			c.restore(other.data(1), 1)
 		}},
-		{"another ensemble's files under its own note", "copied or chopped", func(c *cluster, _ string) {
+		{"another ensemble's files under its own note", "copied or truncated", func(c *cluster, _ string) {
 			other := newClusterWithFiles(c.t, "pp", "")
 			for i := range 3 { // so that its epoch would win
 				other.Start()
@@ -124,7 +124,7 @@ func TestOneMemberWithOtherDataStaysOut(t *testing.T) {
 			c, early, _, after := served(t, "ppp", "readonlymode.enabled=true")
 			tc.slip(c, early)
 			c.Start(1, 2) // no quorum without it
-			c.said(2, "server 1 has another history")
+			c.said(2, "server 1 has a different lineage")
 			c.Start(3)
 			c.staysOut(1, tc.why)
 			c.has(2, after...)
@@ -235,7 +235,7 @@ func TestMemberThatReturnsToSeededVotersKeepsItsFiles(t *testing.T) {
 		c.removeEpochFiles(2)
 		c.Start(1, 2)
 		after = append(after, c.fill(c.connect(c.Leader()), "new", 1)...)
-		c.said(2, "votes without the voters that have not answered")
+		c.said(2, "voting without the unresponsive voters")
 
 		c.Start(3)
 		c.Leader()
@@ -269,8 +269,8 @@ func TestForgottenMembersStayOut(t *testing.T) {
 		}
 		second := c.fill(c.connect(1), "second", 5)
 		c.Start(3, 4)
-		c.staysOut(3, "which began with data restored")
-		c.staysOut(4, "which began with data restored")
+		c.staysOut(3, "initialized from data restored")
+		c.staysOut(4, "initialized from data restored")
 		c.has(2, append(before, second...)...)
 
 		// Its files are whole, and the other remedy works too.
@@ -299,7 +299,7 @@ func TestEmptyMembersThatOutnumberReplaceNothing(t *testing.T) {
 		c.Start(2, 3)
 		c.Leader()
 		c.fill(c.connect(2), "new", 5)
-		c.refuses("began with an empty tree", paths)
+		c.refuses("initialized from an empty tree", paths)
 	})
 }
 
@@ -464,7 +464,7 @@ func TestWritesOfASoleVoterAreNotTruncated(t *testing.T) {
 			if tc.othersWrite {
 				c.fill(c.connect(2), "others", 5)
 			}
-			c.refuses("a list of one voter", sole)
+			c.refuses("a single-voter ensemble", sole)
 		})
 	}
 }
@@ -581,7 +581,7 @@ func TestForeignTreeUnderAnIntactNoteStaysOut(t *testing.T) {
 			slip(c, other)
 			for range 2 { // the first start must not make the note fit
 				c.Start(1, 2)
-				c.said(2, "server 1 has another history")
+				c.said(2, "server 1 has a different lineage")
 				c.Start(3)
 				c.staysOut(1, "does not describe")
 				c.has(2, paths...)

@@ -166,11 +166,11 @@ func (m *memoryMonitor) report() {
 
 func (m *memoryMonitor) advice(policy datalimit.Policy, use datalimit.Use) string {
 	if warnsEarly(policy) && use.Fullest() < datalimit.Warning(policy.Limit) {
-		return fmt.Sprintf("the server nears the %d MiB of %s, which refuse nothing: "+
-			"delete what has leaked, or set memory.dataLimit to what the data may take",
+		return fmt.Sprintf("the server is approaching the %d MiB of %s, which does not limit writes: "+
+			"delete leaked data, or set memory.dataLimit to enforce a limit",
 			m.planned().Bytes>>20, m.planned().Source)
 	}
-	return "delete what has leaked, or raise memory.dataLimit and the server's memory"
+	return "delete leaked data, or raise memory.dataLimit and the server's memory"
 }
 
 func describeHeld(h pipeline.Held) string {

@@ -97,7 +97,7 @@ func onlyWarns(t *testing.T, source string, opt servertest.Options) {
 	if n := fillJobs(t, servertest.Connect(t, s.Addr()), 300); n != 300 {
 		t.Errorf("only %d znodes are allowed", n)
 	}
-	s.Log.Await(t, shortOfMemory+": the server nears the 8 MiB of "+source)
+	s.Log.Await(t, shortOfMemory+": the server is approaching the 8 MiB of "+source)
 	_, _, err := s.Local().Change(map[string]*string{"memory.dataLimit": new("8M")}, config.Origin{})
 	if err != nil {
 		t.Fatal(err)

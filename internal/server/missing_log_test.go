@@ -173,7 +173,7 @@ func TestFollowerOfAWrongLeaderKeepsObjecting(t *testing.T) {
 		c := newDigestCluster(t, "ppp", "")
 		c.spoil(3, "/stray")
 		c.Start(2, 3)
-		c.wantShut(2, "no quorum says yet")
+		c.wantShut(2, "no quorum has confirmed")
 		c.create(c.connect(3), "/more")
 		c.Kill(2)
 		c.Start(2)
@@ -181,7 +181,7 @@ func TestFollowerOfAWrongLeaderKeepsObjecting(t *testing.T) {
 			t.Fatal("the logs do not look like a gap")
 		}
 		time.Sleep(time.Minute)
-		c.wantShut(2, "no quorum says yet")
+		c.wantShut(2, "no quorum has confirmed")
 		c.Start(1)
 		c.wantCopy(3, "/stray")
 	})

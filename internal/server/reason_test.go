@@ -40,19 +40,19 @@ func TestReasonNamesTheMissingVoters(t *testing.T) {
 		"no such name": {func(_ *cluster, z *testdns.Zone) {
 			z.Set("zk1.example", "")
 			z.Set("zk3.example", "")
-		}, "its name does not exist"},
-		"no name server": {func(_ *cluster, z *testdns.Zone) { z.SetDelay(testdns.Timeout) }, "the name server does not answer for it"},
+		}, "its hostname does not resolve"},
+		"no name server": {func(_ *cluster, z *testdns.Zone) { z.SetDelay(testdns.Timeout) }, "the DNS lookup of its hostname fails"},
 		"a partition": {func(c *cluster, _ *testdns.Zone) {
 			testnet.Of(c.t).Partition(2)
 			c.Start(1, 3)
-		}, "its address does not answer"},
+		}, "connections to it time out"},
 	} {
 		runInBubble(t, name, func(t *testing.T) {
 			c := newCluster(t, "ppp", "quorumListenOnAllIPs=true\n4lw.commands.whitelist=srvr\n")
 			tc.fault(c, c.nameMembers())
 			c.Start(2)
 			time.Sleep(30 * time.Second)
-			c.gives(2, "too few voters answer; server 1: "+tc.want+"; server 3: "+tc.want+". Start", "paddock server recover")
+			c.gives(2, "too few voters answer (no quorum); server 1: "+tc.want+"; server 3: "+tc.want+". Start", "paddock server recover")
 			if reason := c.reason(2); strings.Contains(reason, "example") || strings.Contains(reason, "127.") {
 				t.Errorf("a stranger learns an address: %s", reason)
 			}
@@ -148,7 +148,7 @@ func TestReasonNamesAHangingDisk(t *testing.T) {
 		defer hang(1)()
 		c.create(cl, "/a")
 		time.Sleep(30 * time.Second)
-		if lines := c.Server(1).Log.Lines("level=ERROR", "its disk hangs"); len(lines) != 1 {
+		if lines := c.Server(1).Log.Lines("level=ERROR", "its disk I/O is stalled"); len(lines) != 1 {
 			t.Errorf("the errors are %q", c.Server(1).Log.Lines("level=ERROR"))
 		}
 	})
@@ -167,7 +167,7 @@ func TestCloneSaysThatItIsOne(t *testing.T) {
 		clones.Members = c.Members
 		clones.Start(3)
 		time.Sleep(time.Minute)
-		clones.gives(3, "another server has its id 3", "Stop this server")
+		clones.gives(3, "another server has the id 3", "Stop this server")
 		if lines := c.Server(3).Log.Lines("looking for a leader"); len(lines) > 0 {
 			t.Errorf("the member was evicted: %q", lines)
 		}

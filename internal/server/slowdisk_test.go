@@ -129,7 +129,7 @@ func TestMemberWithHangingDiskStepsAside(t *testing.T) {
 			release := hang(sick)
 			c.create(cl, "/meanwhile")
 			c.said(sick, "the disk hangs: a call has not returned yet")
-			c.said(sick, "this server's disk hangs, and a quorum goes on without it")
+			c.said(sick, "this server's disk I/O is stalled, and a quorum can continue without it")
 			c.await("the client's leave", func() bool { return c.clients(sick) == 0 })
 			c.create(cl, "/elsewhere")
 			if cl.SessionID() != id {
@@ -157,7 +157,7 @@ func TestDiskHangsInAReconfig(t *testing.T) {
 		defer cancel()
 		_, _, err := cl.Reconfig(ctx, zk.Reconfiguration{Leaving: []string{"4"}, Version: -1})
 		c.must(err)
-		c.said(sick, "this server's disk hangs, and a quorum goes on without it")
+		c.said(sick, "this server's disk I/O is stalled, and a quorum can continue without it")
 	})
 }
 

@@ -95,7 +95,7 @@ func TestRecoverNamesAnObserverThatIsLeftOut(t *testing.T) {
 		c := twoSites(t, "pppoo", "standaloneEnabled=false")
 		c.kill(1, 2, 3, 4)
 		c.list(4, 4)
-		c.recoverSays(4, "1,2,3", "The observer 5 is not in the list")
+		c.recoverSays(4, "1,2,3", "Observer 5 is not in the server list")
 	})
 }
 
@@ -110,8 +110,8 @@ func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
 		c.staysOut(1, wasReplaced)
 		c.kill(survivors...)
 		c.Start(2)
-		c.said(2, "server 1 has that history too, and has heard that a recovery goes on")
-		if log := c.Server(2).Log.String(); strings.Contains(log, "has another history") {
+		c.said(2, "server 1 has the same lineage, and reports that a recovery replaced it")
+		if log := c.Server(2).Log.String(); strings.Contains(log, "has a different lineage") || strings.Contains(log, "has another history") {
 			t.Error(log)
 		}
 	})
@@ -144,7 +144,7 @@ func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
 		successor := c.Addr(int(c.Server(4).Local().Health().Leader))
 
 		all := c.status(empty, successor, other.Addr(other.Leader()))
-		if !strings.Contains(all[0].Reason, successor+" leads too") || all[1].State != words.NotReady || all[2].State != words.Ready {
+		if !strings.Contains(all[0].Reason, successor+" is also a leader") || all[1].State != words.NotReady || all[2].State != words.Ready {
 			t.Errorf("got %+v", all)
 		}
 	})

@@ -27,7 +27,7 @@ import (
 // In these tests the servers 1 to 3 stand at the site that is lost, and 4 and 5 at the other.
 var lostSite, survivors = []int{1, 2, 3}, []int{4, 5}
 
-const wasReplaced = "a recovery has replaced that by lineage"
+const wasReplaced = "a recovery has replaced that with lineage"
 
 // twoSites returns a running ensemble with the znode /before.
 func twoSites(t *testing.T, roles, extra string) *cluster {
@@ -285,7 +285,7 @@ func TestStatusSeesTwoLeaders(t *testing.T) {
 		c.has(1, "/before")
 		replaced := c.Addr(int(c.Server(1).Local().Health().Leader))
 		all := c.status(c.Addr(4), c.Addr(5), replaced)
-		if s := all[2]; s.State != words.NotReady || !strings.Contains(s.Reason, successor+" leads too") {
+		if s := all[2]; s.State != words.NotReady || !strings.Contains(s.Reason, successor+" is also a leader") {
 			t.Errorf("beside its successor: %+v", s)
 		}
 	})
@@ -315,7 +315,7 @@ func TestReturnToTheReplacedHistory(t *testing.T) {
 			c.list(sid, 1, 2, 3, 4, 5)
 		}
 		for _, sid := range lostSite {
-			for _, want := range []string{"dry run", "is taken back", "stays out for no recovery"} {
+			for _, want := range []string{"dry run", "is taken back", "No recovery has excluded this server"} {
 				got, err := recovery.TakeBack(t.Context(), c.load(sid), want == "dry run", vfs.OS, c.dialer)
 				if err != nil || !strings.Contains(got, want) {
 					t.Fatalf("server %d: got %q and %v, want %q", sid, got, err, want)
@@ -349,14 +349,14 @@ func TestRecoveryWaitsWhileTheLostSiteAnswers(t *testing.T) {
 			c.Leader()
 			c.Start(survivors...)
 			time.Sleep(time.Minute)
-			c.awaitReadiness(4, "answers, though it was to be gone")
+			c.awaitReadiness(4, "was declared gone, but is responding")
 			c.create(c.connect(1), "/meanwhile")
 
 			c.kill(survivors...)
 			for _, sid := range survivors {
 				c.takeListOf(1, sid)
 				c.Start(sid)
-				c.said(sid, "the recovery is given up")
+				c.said(sid, "recovery canceled")
 				c.has(sid, "/meanwhile")
 			}
 			c.oneLineage()
@@ -389,13 +389,13 @@ func TestRecoverRefusesSlips(t *testing.T) {
 		c.kill(1, 2)
 		c.recoverSays(4, "1,2,3", "still lists server 1")
 		c.list(4, 4, 5)
-		c.recoverSays(4, "1,2,3", "this server runs")
+		c.recoverSays(4, "1,2,3", "this server is running")
 		c.kill(survivors...)
 		before := c.contents(c.data(4), "")
 		c.recoverSays(4, "1,2,3", "server 3 is not gone")
 		c.Kill(3)
-		c.recoverSays(4, "1,2", "the voters [3] are neither in the list nor in --gone")
-		c.recoverSays(4, "1,2,3,7,8", "do not know the servers [7 8]")
+		c.recoverSays(4, "1,2", "the voters [3] are neither in the server list nor in --gone")
+		c.recoverSays(4, "1,2,3,7,8", "has no record of the servers [7 8]")
 		c.recoverSays(4, "1,2,3,5", "still lists server 5")
 		c.list(4, 3, 4, 5)
 		c.recoverSays(4, "1,2", "are a quorum of the voters [1 2 3 4 5]")
@@ -501,7 +501,7 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 		c.kill(lostSite...)
 		c.goOn()
 		c.create(c.connect(4), "/outage")
-		c.said(c.Leader(), "begin a history of their own")
+		c.said(c.Leader(), "starting a new lineage without a majority")
 
 		c.kill(survivors...) // or the returning servers would wait for an operator
 		c.Start(lostSite...)
@@ -513,7 +513,7 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 		for _, sid := range survivors {
 			c.list(sid, 1, 2, 3, 4, 5)
 			c.Start(sid)
-			c.staysOut(sid, "a minority with an edited list")
+			c.staysOut(sid, "a minority that continued with an edited server list")
 		}
 		c.has(1, "/returned")
 
@@ -544,7 +544,7 @@ func TestSingleSurvivorListensBeforeItRecovers(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		c.Start(4)
 		time.Sleep(10 * time.Second)
-		c.statusSays(4, "answers, though it was to be gone")
+		c.statusSays(4, "was declared gone, but is responding")
 		c.has(1, "/meanwhile")
 
 		c.kill(lostSite...)
@@ -590,7 +590,7 @@ func TestEndedRehearsalStopsNobody(t *testing.T) {
 		c.Start(lostSite...)
 		time.Sleep(10 * time.Second)
 		c.has(1, "/during")
-		c.staysOut(4, "another history")
+		c.staysOut(4, "lineage (cluster ID) mismatch")
 	})
 }
 
@@ -612,7 +612,7 @@ func TestRecoveryGoesOnWithoutAListedSurvivor(t *testing.T) {
 			c.Kill(6)
 			c.Start(5)
 			c.awaitReadiness(4, "the voters [6] may have newer data")
-			c.statusSays(4, "take them out of the list")
+			c.statusSays(4, "remove them from the server list")
 
 			c.goOn(survivors...)
 			c.has(4, "/before")
@@ -632,7 +632,7 @@ func TestStatusSeesTwoCopiesOfALeader(t *testing.T) {
 		time.Sleep(time.Second)
 		clone.Start(1)
 		for _, s := range c.status(c.Addr(c.Leader()), clone.Addr(clone.Leader())) {
-			if s.State != words.NotReady || !strings.Contains(s.Reason, "leads too") {
+			if s.State != words.NotReady || !strings.Contains(s.Reason, "is also a leader") {
 				t.Errorf("beside its copy: %+v", s)
 			}
 		}

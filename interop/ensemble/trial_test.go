@@ -319,7 +319,7 @@ func (tr *trial) neverVotes() {
 // noAlarms checks that no paddock has logged an error, or anything of rivals or edited lists.
 func (tr *trial) noAlarms() {
 	tr.t.Helper()
-	alarm := regexp.MustCompile(`.*(level=ERROR|second ensemble|edited lists|stays out).*`)
+	alarm := regexp.MustCompile(`.*(level=ERROR|second ensemble|split brain|stays out).*`)
 	log := tr.observer.readFile("trial.log")
 	for _, s := range tr.servers {
 		if s.kind != paddock {

@@ -33,7 +33,7 @@ func TestRecordingsReadOnly(t *testing.T) {
 		e := zktest.Ensemble(t, 3, zktest.WithSetting("readonlymode.enabled", "true"))
 		e.Server(2).Kill()
 		e.Server(3).Kill()
-		servertest.Await(t, "a read-only server", func() bool { return strings.Contains(e.Server(1).Log(), "are served reads") })
+		servertest.Await(t, "a read-only server", func() bool { return strings.Contains(e.Server(1).Log(), "serving read-only clients") })
 		replay(t, "readonly-r.txt", e.Server(1).Addr(), "-r")
 		replay(t, "readonly-without-r.txt", e.Server(1).Addr())
 	})

@@ -178,7 +178,7 @@ func TestDifferences(t *testing.T) {
 		{"help of compare", "compare --help", "", "usage:", "status 0"},
 		{"help of summary", "summary -h", "", "USAGE:", "status 0"},
 		{"log as a snapshot", "snapshot log.1", "", "magic number", "status 1"},
-		{"wrong seal", "snapshot unsealed", "", "the seal says", "status 1"},
+		{"wrong seal", "snapshot unsealed", "", "checksum mismatch", "status 1"},
 		{"no znode", "summary snapshot.7 /no 0", "", "has no znode /no", "status 1"},
 		{"end of input", "compare -l snapshot.7 -r snapshot.7 -b 0 -n 0 -i", "/\n", "Filtered node /zookeeper", "status 1"},
 	} {

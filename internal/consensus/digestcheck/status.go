@@ -83,14 +83,14 @@ func (s Status) Problem() string {
 		return fmt.Sprintf("its digests suggest that the transaction log before log.%x is missing or incomplete, "+
 			"so it is waiting to resync from a healthy leader", uint64(s.Zxid))
 	case s.Out():
-		return "its tree differs from that of a quorum again after it has copied the leader's, so it stays out"
+		return "its data differs from the quorum's again after a resync (repeated digest mismatch), so it stays out of the ensemble"
 	case s.BroughtAlong:
-		return "it has brought along a tree that differs from the leader's, so it copies the leader's " +
-			"(digest mismatch after a migration or a lost transaction log)"
+		return "its data differed from the leader's on joining (digest mismatch after " +
+			"a migration or a lost transaction log), so it is resyncing from the leader"
 	case s.Outvoted:
-		return "its tree differs from that of a quorum, so it copies the leader's"
+		return "its data differs from the quorum's (digest mismatch), so it is resyncing from the leader"
 	case s.Led:
-		return "the trees of most members differed from its own, so it gave up the lead"
+		return "its data differed from that of most members (digest mismatch), so it stepped down as leader"
 	}
-	return "its tree differs from the leader's, and no quorum says yet which is right"
+	return "its data differs from the leader's (digest mismatch), and no quorum has confirmed either copy yet"
 }

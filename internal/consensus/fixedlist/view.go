@@ -176,7 +176,7 @@ func (v View) Leader(stuck bool) (Report, bool) {
 func (v View) OtherLeader() string {
 	for _, r := range v.reports {
 		if v.counts(r) {
-			return fmt.Sprintf("server %d leads with the voters %v, and the list here has %v. Give all servers the same server lines",
+			return fmt.Sprintf("server %d is the leader of the voters %v, but the configured voters are %v. Give all servers the same server.N lines",
 				r.Sid, describe(r.Voters, r.Weights), v.ownText())
 		}
 	}
@@ -189,18 +189,18 @@ func (v View) Objection(candidate quorum.Position) string {
 		return why
 	}
 	if ahead := v.ahead(candidate); ahead != nil {
-		why := fmt.Sprintf("the servers %v have newer data, from the voters %v, and the list here has %v. "+
-			"Start a voter of this list that has that data, or start this server with the old list until it has caught up",
+		why := fmt.Sprintf("the servers %v have newer data, written by the voters %v, but the configured voters are %v. "+
+			"Start a configured voter that has that data, or run this server with the old server list until it has caught up",
 			ahead, v.lastText(), v.ownText())
 		if !v.hasData() {
-			why += ". If that data is lost for good, restart the empty servers"
+			why += ". If that data is permanently lost, restart the empty servers"
 		}
 		return why
 	}
 	if v.Behind() && candidate.Zxid <= v.own.Zxid {
-		return fmt.Sprintf("the old voters have gone on without this server, and the list here has %v. "+
-			"Start a voter of this list that has their data, or start this server and the old voters with the old list until it has caught up. "+
-			"To give up their writes, use paddock server recover", v.ownText())
+		return fmt.Sprintf("the previous voters continued without this server, and the configured voters are %v. "+
+			"Start a configured voter that has their data, or run this server and the previous voters with "+
+			"the old server list until it has caught up. To discard their writes, use paddock server recover", v.ownText())
 	}
 	return ""
 }
@@ -320,7 +320,7 @@ type Waited struct {
 // have come to follow it, and includes the leader.
 func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 	if v.aloneWithoutRecord() && waited.Listened < v.opt.ReportLife() {
-		return fmt.Sprintf("the list here has only this server, so the other voters of its data, if there are any, get up to %v to call", v.opt.ReportLife())
+		return fmt.Sprintf("only this server is configured, so any previous voters have up to %v to connect", v.opt.ReportLife())
 	}
 	var (
 		former    = v.Former()
@@ -332,12 +332,12 @@ func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 	case former.Support(joined) == Majority:
 		return ""
 	case v.isMajority(staysAway) && !v.lists(v.lastServed, v.lastWeights):
-		return fmt.Sprintf("the list here has the voters %v, but most of the last ones, %v, run and may elect a leader of their own. "+
-			"Give all servers the same server lines", v.ownText(), v.lastText())
+		return fmt.Sprintf("the configured voters are %v, but a majority of the previous voters "+
+			"%v are running and may elect their own leader. Give all servers the same server.N lines", v.ownText(), v.lastText())
 	case v.awaitsJoiners(waited, joined):
-		return fmt.Sprintf("the list here has the voters %v, and those of the last ones, %v, that run are about to join", v.ownText(), v.lastText())
+		return fmt.Sprintf("the configured voters are %v, and those of the previous voters %v that are running are about to join", v.ownText(), v.lastText())
 	case v.MustResign(waited, joined):
-		return fmt.Sprintf("the list of a voter lacks this server, so one of the servers %v is to lead", v.Heirs())
+		return fmt.Sprintf("this server is missing from a voter's server list, so one of the servers %v must become the leader", v.Heirs())
 	case former.Support(isLevel) != Forced:
 		return ""
 	}
@@ -348,12 +348,12 @@ func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 	isListOfOne := v.list.Quorum(func(id int64) bool { return id == v.opt.Self }) // also by its weight
 	switch {
 	case len(silent) > 0 && !isListOfOne:
-		return fmt.Sprintf("the list here has the voters %v, and the servers %v may have writes that the last ones, %v, have committed. "+
-			"Start those servers. To go on without them and their writes, take them out of the server lines", v.ownText(), silent, v.lastText())
+		return fmt.Sprintf("the configured voters are %v, and the servers %v may have writes committed by the previous voters %v. "+
+			"Start those servers. To continue without them and lose their writes, remove their server.N lines", v.ownText(), silent, v.lastText())
 	case waited.Listened < v.opt.Patience:
 		// A voter that is being restarted may have the only copy of a write, and a leader that this
 		// list leaves out needs time to call.
-		return fmt.Sprintf("the list here has the voters %v, so most of the last ones, %v, get up to %v to join", v.ownText(), v.lastText(), v.opt.Patience)
+		return fmt.Sprintf("the configured voters are %v, so a majority of the previous voters %v have up to %v to join", v.ownText(), v.lastText(), v.opt.Patience)
 	}
 	return ""
 }

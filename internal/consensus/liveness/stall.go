@@ -109,14 +109,14 @@ func (d *Detector) Retreat(v View, leads, needed bool) (why string) {
 	case v.Role == Looking:
 		return ""
 	case d.Health.Busy && v.Now >= s.busySince+d.SyncLimit:
-		return fmt.Sprintf("this server has read nothing for %s, since its disk or its tree is behind", d.SyncLimit)
+		return fmt.Sprintf("this server has read nothing for %s, because it is behind in logging or applying transactions", d.SyncLimit)
 	case !d.Health.Stalled:
 		return ""
 	case v.serves() && outpaced && !needed:
 		s.retreated = true
-		return "this server's disk hangs, and a quorum goes on without it"
+		return "this server's disk I/O is stalled, and a quorum can continue without it"
 	case leads && !v.serves() && !needed && v.Now >= s.stalledSince+d.Backoff.wasted: // all disks may be that slow
-		return "this server's disk hangs, so it cannot begin its epoch"
+		return "this server's disk I/O is stalled, so it cannot start its epoch"
 	}
 	return ""
 }

@@ -72,9 +72,9 @@ func (d *Detector) GiveUpLeader(v View, leader int64) (why string) {
 	}
 	d.remote(leader).shun(v.Now)
 	if v.Uplink.Last.Deaf > 0 {
-		return "the leader does not hear a quorum"
+		return "the leader has lost contact with a quorum"
 	}
-	return fmt.Sprintf("a quorum has heard nothing of the leader for %s", v.Now-v.LeaderHeard)
+	return fmt.Sprintf("a quorum has had no response from the leader for %s", v.Now-v.LeaderHeard)
 }
 
 // The steps from an election to the service take a few round trips, unless data is transferred. So an
@@ -109,10 +109,10 @@ func (d *Detector) GiveUpAttempt(now time.Duration, a Attempt) (why string) {
 		if !a.Observer {
 			server.shun(now)
 		}
-		return "the elected leader does not answer"
+		return "the elected leader does not respond"
 	case a.Dialing && server.answers && now >= dialDeadline:
 		d.shunUndialable(now, a)
-		return "the elected leader cannot be dialled"
+		return "cannot connect to the elected leader"
 	}
 	return ""
 }

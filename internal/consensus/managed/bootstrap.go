@@ -72,33 +72,34 @@ func (m *Members) census(committed *quorum.Config, voters []int64) census {
 func (m *Members) Bootstrap(committed *quorum.Config, voters []int64) (why string) {
 	m.restoreDue = false
 	if !committed.IsVoter(m.self) {
-		return "it is no voter yet"
+		return "it is not a voter yet"
 	}
 	c := m.census(committed, voters)
 	switch {
 	case len(c.silent) > 0:
-		return fmt.Sprintf("the servers %v may have data. A new ensemble begins when all of its servers run", c.silent)
+		return fmt.Sprintf("the servers %v may have data, and have not responded. Start them: bootstrapping a new ensemble requires all of its servers", c.silent)
 	case len(c.served) > 0 && len(c.seeds) > 0: // the backup would win the election
-		return fmt.Sprintf("the servers %v have the ensemble's data, and the servers %v a backup or a single server's. Empty one side", c.served, c.seeds)
+		return fmt.Sprintf("the servers %v have the ensemble's data, but the servers %v have a restored backup or standalone data. "+
+			"Decide which data to keep, then wipe the other group's data directories", c.served, c.seeds)
 	case len(c.served) > 0 && !c.forced:
-		return fmt.Sprintf("only the servers %v have data. If they are no quorum and the others' data is lost for good, "+
-			"run \"paddock container recover\" on one of them", c.served)
+		return fmt.Sprintf("only the servers %v have data. If they are not a quorum and the "+
+			`others' data is permanently lost, run "paddock container recover" on one of them`, c.served)
 	case c.best.Zxid > 0:
 		m.floor = c.best
 		return ""
 	case len(c.observers) > 0:
-		return fmt.Sprintf("only the servers %v have data, and they have no vote. If the voters' data is lost for good, make one "+
-			"of them a participant in all lists, and run \"paddock container recover\" there", c.observers)
+		return fmt.Sprintf("only the servers %v have data, and they are not voters. If the voters' data is permanently lost, "+
+			`make one of them a participant in all server lists, and run "paddock container recover" there`, c.observers)
 	case m.opt.BesideFiles != "":
 		return m.opt.BesideFiles
 	case len(c.beside) > 0:
-		return fmt.Sprintf("no voter has data, but the servers %v have found ZooKeeper's files on their volumes. Their logs say what to set", c.beside)
+		return fmt.Sprintf("no voter has data, but the servers %v found ZooKeeper data files elsewhere on their volumes. See their logs for the setting to change", c.beside)
 	case m.bootstrappedBefore():
-		return "no voter has data, and this is not the first installation. To begin with a backup, run " +
-			"\"paddock container recover --from BACKUP\" here. To begin with an empty tree, install anew: " +
-			"the record of the first start ends with \"helm uninstall\" or \"docker compose down --volumes\""
+		return "no voter has data, and this is not the first installation. To restore a backup, " +
+			`run "paddock container recover --from BACKUP" here. To start with an empty tree, reinstall: ` +
+			`"helm uninstall" or "docker compose down --volumes" deletes the bootstrap marker`
 	case len(c.others) > 0: // each list could begin an ensemble of its own
-		return fmt.Sprintf("the servers %v have other voters in their lists. A new ensemble begins when all lists agree", c.others)
+		return fmt.Sprintf("the servers %v are configured with different voters. Bootstrapping a new ensemble requires matching server lists", c.others)
 	}
 	return m.awaitBackup(voters)
 }

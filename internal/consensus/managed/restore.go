@@ -23,11 +23,11 @@ func (m *Members) awaitBackup(voters []int64) (why string) {
 	for _, id := range slices.Sorted(slices.Values(voters)) {
 		if hasBackup(id) {
 			m.restoreDue = id == m.self
-			return fmt.Sprintf("the ensemble begins with the backup of ZOO_RESTORE_FROM. Server %d restores it, and reports in its log", id)
+			return fmt.Sprintf("the ensemble is bootstrapping from the backup in ZOO_RESTORE_FROM. Server %d restores it: see its log for progress", id)
 		}
 	}
 	if slices.ContainsFunc(m.List().Members, func(other quorum.Member) bool { return hasBackup(other.ID) }) {
-		return "only observers have ZOO_RESTORE_FROM. Give that variable to the voters"
+		return "only observers have ZOO_RESTORE_FROM. Set that variable on the voters"
 	}
 	return ""
 }

@@ -16,12 +16,12 @@ type plainError string
 func (e plainError) Error() string { return string(e) }
 
 const (
-	errNotYet     plainError = "it has not answered yet"
-	errSilent     plainError = "it is connected, and silent"
-	errNoAnswer   plainError = "it accepts connections, and does not answer"
-	errHangsUp    plainError = "it closes the connection without an answer, as for a wrong myid, TLS or SASL"
-	errEnded      plainError = "the connection has ended"
-	errNoDialBack plainError = "it does not connect back, as when its myid is wrong or it cannot reach this server"
+	errNotYet     plainError = "it has not responded yet"
+	errSilent     plainError = "it is connected, but unresponsive"
+	errNoAnswer   plainError = "it accepts connections, but does not respond"
+	errHangsUp    plainError = "it closes the connection without responding (check myid, TLS and SASL)"
+	errEnded      plainError = "the connection was closed"
+	errNoDialBack plainError = "it does not connect back (its myid is wrong, or it cannot reach this server)"
 	errTLS        plainError = "TLS handshake"
 	errSASL       plainError = "SASL"
 )
@@ -91,15 +91,15 @@ func Summary(err error) string {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "it refuses connections"
 	case isDNS && dns.IsNotFound:
-		return "its name does not exist"
+		return "its hostname does not resolve"
 	case isDNS:
-		return "the name server does not answer for it"
+		return "the DNS lookup of its hostname fails"
 	case isTimeout(err):
-		return "its address does not answer"
+		return "connections to it time out"
 	case errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH):
 		return "there is no route to it"
 	case errors.Is(err, errStranger):
-		return "another server answers at its address"
+		return "a different server responds at its address"
 	}
 	return "the connection fails"
 }

@@ -19,13 +19,14 @@ func (p *Peer) compare(ev Notified) {
 		// With reconfig enabled different versions are normal: the older one is about to be
 		// replaced.
 		if diff := p.committed.Against(c); len(diff) > 0 {
-			p.warnOnce(fmt.Sprintf("server %d has other members in its configuration than this one: their votes may not count for each other, and one of the two may stay out. "+
-				"Give both the same server lines", ev.From), "difference", strings.Join(diff, "; "))
+			p.warnOnce(fmt.Sprintf("server %d is configured with different members than this server: "+
+				"they may ignore each other's votes, and one may be unable to join. "+
+				"Unless they already have separate leaders, give both the same server.N lines", ev.From), "difference", strings.Join(diff, "; "))
 		}
 	}
 	// A reconfig may name another leader while this one still leads.
 	if leader := ev.Note.Leader; ev.Note.State == proto.Leading && leader != ev.From && p.committed.Version == 0 {
-		p.warnOnce(fmt.Sprintf("at the address of server %d there is server %d: the myid of that one is wrong, or the server lines here", ev.From, leader))
+		p.warnOnce(fmt.Sprintf("the address of server %d is in use by server %d: correct that server's myid, or the server.N lines here", ev.From, leader))
 	}
 }
 

@@ -28,11 +28,11 @@ func TestVotesThatDoNotCountAreNamed(t *testing.T) {
 	}{
 		{"the same members", false, 3, looks, same, ""},
 		{"no list, as before 3.5", false, 3, looks, nil, ""},
-		{"one is missing", false, 3, looks, fewer, "server 3 has other members"},
-		{"one is missing, and may be added", true, 3, looks, fewer, "server 3 has other members"},
+		{"one is missing", false, 3, looks, fewer, "server 3 is configured with different members"},
+		{"one is missing, and may be added", true, 3, looks, fewer, "server 3 is configured with different members"},
 		{"a later list, which is taken", true, 3, looks, newer, ""},
-		{"a later list, which is not taken", false, 3, looks, newer, "server 3 has other members"},
-		{"it leads under another id", false, 3, leads, same, "at the address of server 3 there is server 2"},
+		{"a later list, which is not taken", false, 3, looks, newer, "server 3 is configured with different members"},
+		{"it leads under another id", false, 3, leads, same, "the address of server 3 is in use by server 2"},
 		{"it leads", false, 2, leads, same, ""},
 	} {
 		p := New(Options{Reconfig: tt.reconfig, InitLimit: 10, SyncLimit: 5}, State{Sid: 1, Committed: same})

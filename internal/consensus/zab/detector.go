@@ -138,7 +138,7 @@ func (d *failureDetector) leaveIfReplaced() {
 	p := d.p
 	v := d.view()
 	if epoch := d.LaterEpoch(v); epoch != 0 {
-		d.lookAtOnce("the others have a later leader", "epoch", epoch)
+		d.lookAtOnce("the other servers have a leader in a newer epoch", "epoch", epoch)
 		return
 	}
 	if p.learn == nil {
@@ -280,7 +280,7 @@ func (l *leader) giveUp() bool {
 	if mayForm(p.committed) && mayForm(p.seen) {
 		return false
 	}
-	p.look("the voters that elected this server are gone, or look for another")
+	p.look("the voters that elected this server are unreachable, or have started a new election")
 	return true
 }
 

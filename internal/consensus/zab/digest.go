@@ -152,8 +152,8 @@ func (d *digestCheck) heardAbstainer(sid int64, data quorum.Position) {
 		return
 	}
 	d.bestAbstainer = data
-	p.line(true, "this server has no data, so it votes only for a server with the transactions of a voter whose tree is in doubt. "+
-		`If nobody is elected, see "A member whose tree differs" in the manual. If that voter is lost for good or was emptied, restart this server`,
+	p.line(true, "this server has no data, and a voter has a digest mismatch, so it votes only for a server that has all of that voter's transactions. "+
+		"If no leader is elected, see docs/operate/ensembles.md#inconsistent-data-digest-mismatch. If that voter is permanently lost or was wiped, restart this server",
 		"sid", sid, "epoch", data.Epoch, "zxid", proto.Zxid(data.Zxid))
 }
 
@@ -188,7 +188,7 @@ func (d *digestCheck) tick() time.Duration {
 		wake = d.act()
 	}
 	if p.lead != nil && !p.lead.serving && d.abstains() {
-		p.look("this server was named as the leader, but its tree is in doubt")
+		p.look("this server was named as the leader, but has an unresolved digest mismatch")
 	}
 	if p.stage != Broadcast {
 		d.LeftRole()
@@ -216,9 +216,9 @@ func (d *digestCheck) act() time.Duration {
 	case digestcheck.Resync:
 		d.requestResync()
 	case digestcheck.StepDown:
-		p.look("most members differ from this leader")
+		p.look("digest mismatch between this leader and most members")
 	case digestcheck.Stand:
-		p.line(true, "this server stands for leader although its tree is in doubt: too few voters have a better one")
+		p.line(true, "running for leader despite a digest mismatch: too few voters have better data")
 		if p.election.looking {
 			p.election.begin(p.now, p.ownVote())
 			p.elected()
@@ -230,7 +230,7 @@ func (d *digestCheck) act() time.Duration {
 // requestResync leaves the leader, and asks for a SNAP when it joins this epoch again.
 func (d *digestCheck) requestResync() {
 	d.p.refusedTruncation = refusedTruncation{server: -1, epoch: d.p.epoch}
-	d.p.look("this server's tree is wrong")
+	d.p.look("this server's data is inconsistent (digest mismatch)")
 }
 
 // insistsOnTree leaves a leader that offers only transactions to a server that wants its tree, and
@@ -241,7 +241,7 @@ func (d *digestCheck) insistsOnTree(f *learner, offer proto.PacketType) bool {
 		return false
 	}
 	d.p.refusedTruncation = refusedTruncation{server: f.server, epoch: f.epoch}
-	d.p.look("this server still needs the leader's tree")
+	d.p.look("this server still needs a snapshot from the leader")
 	return true
 }
 
@@ -260,7 +260,7 @@ func (d *digestCheck) report() {
 	switch problem := s.Problem(); {
 	case problem == was.Problem():
 	case problem == "":
-		p.line(false, "the digest no longer keeps this server out")
+		p.line(false, "digest mismatch cleared: this server can serve again")
 	case s.Out():
 		p.line(true, "this server serves no clients: "+problem+". Check its memory and its disk. "+
 			"Then stop it, move its version-2 directories away and start it again", "epoch", s.Epoch, "zxid", s.Zxid)

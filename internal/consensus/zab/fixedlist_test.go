@@ -169,7 +169,7 @@ func TestObserverWaitsOnlyForALeaderThatItsListLacks(t *testing.T) {
 			State{Sid: sid, AcceptedEpoch: 4, CurrentEpoch: 4, LastZxid: last, Lineage: note, Committed: list})
 		b.idle(3 * time.Second)
 		why := b.p.list.waits
-		if strings.Contains(why, "the old voters have gone on") != (sid == voter) {
+		if strings.Contains(why, "the previous voters continued without") != (sid == voter) {
 			t.Errorf("without a leader, server %d waits because %q", sid, why)
 		}
 
@@ -178,7 +178,7 @@ func TestObserverWaitsOnlyForALeaderThatItsListLacks(t *testing.T) {
 			Note: proto.Notification{State: proto.Leading, Leader: unlisted, Zxid: last, ElectionEpoch: 1, PeerEpoch: 5, Version: 2},
 		})
 		why = b.p.list.waits
-		if !strings.Contains(why, "server 5 leads with the voters [1 2 5]") {
+		if !strings.Contains(why, "server 5 is the leader of the voters [1 2 5]") {
 			t.Errorf("beside a leader that its list lacks, server %d waits because %q", sid, why)
 		}
 	}

@@ -28,7 +28,7 @@ func (l *leader) handOverTo(heirs []int64) bool {
 	if l.replacing() || !slices.ContainsFunc(l.learners, isHeir) {
 		return false
 	}
-	l.p.line(false, "a voter's list has lost this server, so another one is to lead", "heirs", heirs)
+	l.p.line(false, "transferring leadership: this server was removed from a voter's server list", "heirs", heirs)
 	l.heirs = heirs
 	l.handOver(HandOver{})
 	return true
@@ -84,7 +84,7 @@ func (l *leader) tryLeave() {
 		// The last heir has left. Proposals were dropped meanwhile, so this epoch cannot go
 		// on. This server may lead the next one.
 		l.p.out.Kept = true
-		l.p.look("no server is left to hand over to")
+		l.p.look("no server is available for a leadership transfer")
 	}
 	// Otherwise the next tick tries again.
 }

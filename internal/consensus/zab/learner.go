@@ -110,11 +110,11 @@ func (f *learner) start() {
 func (f *learner) behind(epoch int64) {
 	p := f.p
 	if p.backward++; p.backward > 2 {
-		p.out.Stop = fmt.Errorf("server %d leads in epoch %d, without the znodes that this one has from epoch %d, "+keepOrGiveUp,
+		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, but lacks the znodes that this server has from epoch %d, "+keepOrGiveUp,
 			f.leader, epoch, p.last.Epoch())
 		return
 	}
-	p.look("the leader's epoch is before that of the last transaction here", "leader", f.leader, "epoch", epoch, "zxid", p.last)
+	p.look("the leader's epoch is older than this server's last transaction", "leader", f.leader, "epoch", epoch, "zxid", p.last)
 	p.lookAt = p.now + liveness.RetryPause
 }
 
@@ -138,7 +138,7 @@ func (f *learner) dial() {
 
 func (f *learner) leave() {
 	if f.link != 0 {
-		f.p.close(f.link, "this server follows no more")
+		f.p.close(f.link, "this server is no longer a follower")
 	}
 }
 
@@ -178,7 +178,7 @@ func (f *learner) linkDown(ev LinkDown) {
 	if !up {
 		f.p.detector.DialFailed(f.p.now, f.attempt())
 	}
-	f.p.look("the connection to the leader has ended", "leader", f.leader, "via", f.server, "err", ev.Err)
+	f.p.look("lost the connection to the leader", "leader", f.leader, "via", f.server, "err", ev.Err)
 }
 
 func (f *learner) limit() time.Duration {
@@ -205,7 +205,7 @@ func (f *learner) tick() {
 		return
 	}
 	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.detector.Health.Busy {
-		f.p.look(fmt.Sprintf("nothing was heard of the leader for %s", f.limit()), "leader", f.leader)
+		f.p.look(fmt.Sprintf("no response from the leader for %s", f.limit()), "leader", f.leader)
 		return
 	}
 	f.ask()

@@ -179,7 +179,7 @@ func (f *learner) activate(z proto.Zxid, c *quorum.Config, data []byte) error {
 		return nil
 	}
 	if f.state != serving {
-		return fmt.Errorf("the membership has given this server another part")
+		return fmt.Errorf("a membership change gave this server a different role")
 	}
 	p.appoint(heir)
 	return nil

@@ -20,7 +20,7 @@ func (f *learner) leaderInfo(k *Packet) error {
 	case k.Type != proto.PacketLeaderInfo:
 		return fmt.Errorf("the leader sent a packet of type %d for LEADERINFO", k.Type)
 	case epoch < p.accepted && !mayObserve:
-		return fmt.Errorf("the leader's epoch %d is before the accepted one, %d", epoch, p.accepted)
+		return fmt.Errorf("the leader's epoch %d is older than the accepted epoch %d", epoch, p.accepted)
 	}
 	f.epoch, f.state = epoch, sentEpoch
 	f.confirm()
@@ -53,8 +53,8 @@ func (f *learner) leaderInfo(k *Packet) error {
 }
 
 // keepOrGiveUp ends the error of a server that refuses to let a leader replace its znodes.
-const keepOrGiveUp = "and would replace them (nothing was changed: to go on with the ensemble's data, move this server's version-2 directories away; " +
-	"to go on with this server's, move those of the others away, and start this one first)"
+const keepOrGiveUp = "and syncing would delete them (nothing was changed: to keep the ensemble's data, move this server's version-2 directories away; " +
+	"to keep this server's data, move those of the others away, and start this one first)"
 
 // first begins the synchronisation.
 func (f *learner) first(k *Packet) error {
@@ -62,7 +62,7 @@ func (f *learner) first(k *Packet) error {
 	// A quorum that formed without this server lacks the writes that it served alone.
 	alone := f.hasUncheckedWrites()
 	refuse := func() {
-		p.out.Stop = fmt.Errorf("server %d leads without the znodes that this one has from when it served alone, "+keepOrGiveUp, f.leader)
+		p.out.Stop = fmt.Errorf("server %d is the leader, but lacks the znodes that this server wrote while standalone, "+keepOrGiveUp, f.leader)
 	}
 	if alone && k.Type == proto.PacketTrunc {
 		refuse()
@@ -91,12 +91,12 @@ func (f *learner) first(k *Packet) error {
 		p.restore(Restore{Zxid: z, Reload: reload}, func(ev Restored) {
 			if ev.Kept {
 				p.refusedTruncation = refusedTruncation{f.server, f.epoch}
-				p.look("the log cannot be truncated so far: the leader is asked for its tree", "target", z, "err", ev.Err)
+				p.look("cannot truncate the log that far: requesting a snapshot from the leader", "target", z, "err", ev.Err)
 				return
 			}
 			if volatile || p.last != z {
 				// The disk has less than the leader thinks, which sends what comes after z.
-				p.look("the log has less than it was to be truncated to", "zxid", p.last, "target", z)
+				p.look("the log ends before the truncation target", "zxid", p.last, "target", z)
 				return
 			}
 			f.resume()
@@ -330,7 +330,7 @@ func (f *learner) upToDate(k *Packet) error {
 	p.decide(p.last)
 	if f.membership != nil && p.takesVersion(f.membership) && f.membership.Version > p.committed.Version {
 		if f.major(f.membership, f.leader) {
-			return fmt.Errorf("the membership has given this server another part")
+			return fmt.Errorf("a membership change gave this server a different role")
 		}
 		p.adopt(f.membership)
 	}

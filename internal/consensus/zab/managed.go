@@ -102,8 +102,8 @@ func (m *managedMembers) tick() time.Duration {
 		}
 		return m.warnLater("this server has no data, so it does not vote and waits for a leader: " + why)
 	case p.election.looking && m.differsFromList():
-		return m.warnLater("there is no leader, and the members on the volume are not those of the configuration. A leader needs " +
-			m.quorumsNeeded() + ". Start them, or if they are lost for good, run \"paddock container recover\"")
+		return m.warnLater("there is no leader, and the membership stored on the volume differs from the configuration. An election needs " +
+			m.quorumsNeeded() + `. Start them, or if they are permanently lost, run "paddock container recover"`)
 	}
 	m.warnAt = 0
 	return never
@@ -120,7 +120,7 @@ func (m *managedMembers) differsFromList() bool {
 func (m *managedMembers) quorumsNeeded() string {
 	text := fmt.Sprintf("a quorum of the servers %v", m.p.committed.Voters())
 	if proposed := m.p.election.seen; proposed != nil {
-		text += fmt.Sprintf(" and, since a change of the members was interrupted, a quorum of the servers %v", proposed.Voters())
+		text += fmt.Sprintf(" and, since a membership change was interrupted, a quorum of the servers %v", proposed.Voters())
 	}
 	return text
 }
@@ -148,9 +148,9 @@ func (m *managedMembers) endStep() {
 func (m *managedMembers) beginToVote() {
 	p := m.p
 	if floor, ok := m.Floor(); ok {
-		p.line(true, "the ensemble starts again from the data that is left", "zxid", proto.Zxid(floor.Zxid))
+		p.line(true, "recovering the ensemble from the surviving data", "zxid", proto.Zxid(floor.Zxid))
 	} else {
-		p.line(false, "no voter has data: a new ensemble begins")
+		p.line(false, "no voter has data: bootstrapping a new ensemble")
 	}
 	m.beginAt(0)
 	p.election.begin(p.now, p.ownVote())

@@ -24,7 +24,7 @@ func newMaster(p *Peer) *master { return &master{roster: newRoster(p)} }
 
 func (m *master) leave() {
 	for _, f := range m.learners {
-		m.p.close(f.link, "this server follows no more")
+		m.p.close(f.link, "this server is no longer a follower")
 	}
 }
 

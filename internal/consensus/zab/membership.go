@@ -54,7 +54,7 @@ func (p *Peer) forgetSeen(version, epoch int64) {
 	if p.seen == nil || version >= p.seen.Version || epoch <= p.seen.Version>>32 {
 		return
 	}
-	p.line(false, "a proposed membership came to nothing", "version", fmt.Sprintf("%x", p.seen.Version))
+	p.line(false, "a proposed membership change was abandoned", "version", fmt.Sprintf("%x", p.seen.Version))
 	p.seen, p.out.Seen = nil, p.committed
 	p.election.membership(p.committed, nil)
 }

@@ -318,7 +318,7 @@ func (f *learner) checkContinuation(k *Packet) error {
 		return err
 	}
 	if check.Dispute(after) {
-		return fmt.Errorf("the leader has another transaction %s than this server", after.Zxid)
+		return fmt.Errorf("transaction %s differs between the leader and this server", after.Zxid)
 	}
 	return nil
 }

@@ -155,7 +155,7 @@ func (l *leader) call() {
 			p.send(f.link, packet(proto.PacketPing, p.last))
 		default:
 			// The others may elect a leader now, and this voter would keep its clients' sessions alive.
-			p.look("a quorum of servers follows no more")
+			p.look("lost quorum: too few followers are in sync")
 			return
 		}
 	}
@@ -190,7 +190,7 @@ func (l *leader) tickReplace() time.Duration {
 // release closes the held links.
 func (p *Peer) release() {
 	for _, f := range p.renewal.held {
-		p.close(f.link, "this server leads that epoch no more")
+		p.close(f.link, "this server is no longer the leader of that epoch")
 	}
 	p.renewal.held = nil
 }

@@ -35,7 +35,7 @@ func (p *Peer) wasRestored(ev Restored) {
 		p.window.clear()
 		p.descent.loadedEldest = ev.Eldest
 		if ev.Err != nil {
-			p.look("the leader's tree could not be loaded", "err", ev.Err)
+			p.look("failed to load the leader's snapshot", "err", ev.Err)
 			return
 		}
 	case ev.Kept && r.truncate:

@@ -14,7 +14,7 @@ import (
 // initLimit.
 func (l *leader) rival(ev Notified) {
 	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && l.p.renews() == 0 && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
-		l.p.look("a voter that was waited for looks for a leader again", "sid", ev.From)
+		l.p.look("an expected follower has started a new election", "sid", ev.From)
 		l.p.out.Deserted = true
 		return
 	}

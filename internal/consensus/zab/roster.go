@@ -244,7 +244,7 @@ func (r *roster) speaksBy(f *learnerLink) time.Duration {
 func (r *roster) overdue(f *learnerLink) string {
 	limit := r.p.opt.sync()
 	if r.p.now >= r.speaksBy(f) {
-		return fmt.Sprintf("nothing was heard of it for %s", r.p.now-f.heard)
+		return fmt.Sprintf("no response from it for %s", r.p.now-f.heard)
 	}
 	if f.tracked != 0 && f.stage == isServed && r.p.now >= f.since+limit {
 		return fmt.Sprintf("it has not acknowledged %s for %s", f.tracked, limit)

@@ -21,7 +21,7 @@ func TestSearchOfVolumes(t *testing.T) {
 		tree   = "/version-2/snapshot.5"
 		log    = "/version-2/log.1"
 		chart  = "ZOO_DATA_DIR=/bitnami/zookeeper/data ZOO_DATA_LOG_DIR=/bitnami/zookeeper/data"
-		choice = "set ZOO_DATA_DIR=" + old + " if they are this server's, or ZOO_DATA_DIR=/data to start without them"
+		choice = "set ZOO_DATA_DIR=" + old + " if the files belong to this server, or ZOO_DATA_DIR=/data to start without them"
 	)
 	for name, tc := range map[string]struct{ env, mounts, files, want string }{
 		"an unknown image":                {"", "/data " + old, old + tree + " " + old + log, choice},

@@ -102,9 +102,9 @@ const (
 // The kinds of refusal that callers tell apart.
 var (
 	// ErrVolumes marks the errors about data that the server would pass over.
-	ErrVolumes = errors.New("the server would start without data that is there")
+	ErrVolumes = errors.New("refusing to start because existing data would be ignored")
 	// ErrLost marks the errors about data that the server has had, and that is nowhere to be seen.
-	ErrLost = errors.New("the server would start without data that it has had")
+	ErrLost = errors.New("refusing to start because previous data is missing")
 	// ErrMixedDirs says that snapshots lie in the log directory, or logs in the snapshot directory.
 	ErrMixedDirs = errors.New("dataDir and dataLogDir are mixed up")
 )

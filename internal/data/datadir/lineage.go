@@ -46,7 +46,7 @@ func (n *Notes) ReadLineage() (d lineage.Dir, err error) {
 	}
 	note, err := lineage.Decode(text)
 	if err != nil {
-		return d, fmt.Errorf("storage: %s: %w: %w (nothing was changed; if the data is this ensemble's, remove this file)", path, ErrDamagedLineage, err)
+		return d, fmt.Errorf("storage: %s: %w: %w (nothing was changed; if the data belongs to this ensemble, remove this file)", path, ErrDamagedLineage, err)
 	}
 	d.Note = &note
 	return d, nil

@@ -141,7 +141,7 @@ func ProbeMyID(fsys vfs.FS, dataDir string) error {
 
 func replaceMyID(fsys vfs.FS, dataDir string, text []byte) error {
 	if err := vfs.WriteFileAtomic(fsys, MyIDPath(dataDir), text); err != nil {
-		return fmt.Errorf("managed members need a myid that can be replaced, so do not mount that file, and set ZOO_MY_ID: %w", err)
+		return fmt.Errorf("managed membership requires a writable myid file, so set ZOO_MY_ID instead of mounting it: %w", err)
 	}
 	return nil
 }

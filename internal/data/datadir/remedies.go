@@ -19,7 +19,7 @@ func refusal(c Case, problem error, joint, remedy string) Decision {
 
 func (f Facts) twoVolumes() Decision {
 	problem := fmt.Errorf("%w: %s each have data", ErrVolumes, strings.Join(f.Container.Candidates, " and "))
-	return refusal(TwoVolumes, problem, "; ", "set ZOO_DATA_DIR to the right one")
+	return refusal(TwoVolumes, problem, "; ", "set ZOO_DATA_DIR to the correct directory")
 }
 
 func passedOver(c Case, what string, other Elsewhere) Decision {
@@ -31,31 +31,31 @@ func (e Elsewhere) remedy() string {
 	if e.Dismissal == "" {
 		return fmt.Sprintf("set %s=%s, or remove or unmount the files if they are not wanted", e.Setting, e.Dir)
 	}
-	return fmt.Sprintf("set %s=%s if they are this server's, or %s to start without them", e.Setting, e.Dir, e.Dismissal)
+	return fmt.Sprintf("set %s=%s if the files belong to this server, or %s to start without them", e.Setting, e.Dir, e.Dismissal)
 }
 
 func (f Facts) awaitsBesideFiles() Decision {
 	stray := f.Container.Stray
 	return Decision{Case: AwaitsBesideFiles, Action: Wait,
-		Problem: "this server has no data, and begins no new ensemble while " + stray.Dir + " has ZooKeeper's files",
-		Remedy:  "It copies the data of a leader. If there is none, " + stray.remedy()}
+		Problem: "this server has no data, and will not bootstrap a new ensemble while " + stray.Dir + " contains ZooKeeper data files",
+		Remedy:  "It will sync from a leader. If there is none, " + stray.remedy()}
 }
 
 const findAnonymous = `find them with "docker volume ls -f dangling=true", and mount them at ` + ConfluentData + " and " + ConfluentLogs
 
 func (f Facts) anonymousVolumes() Decision {
-	problem := fmt.Errorf("%w: the mount at %s has only the empty directories on which Confluent's image puts anonymous volumes", ErrLost, ConfluentDir)
-	return refusal(AnonymousVolumes, problem, "; ", findAnonymous+"; to begin with an empty tree, set ZOO_DATA_DIR="+f.Data.Dir)
+	problem := fmt.Errorf("%w: the mount at %s contains only the empty mount points of the Confluent image's anonymous volumes", ErrLost, ConfluentDir)
+	return refusal(AnonymousVolumes, problem, "; ", findAnonymous+"; to start with an empty tree, set ZOO_DATA_DIR="+f.Data.Dir)
 }
 
 func mayReplaceConfluent() Decision {
 	return Decision{Case: MayReplaceConfluent, Action: StartEmpty, Problem: "this server has no data",
-		Remedy: "If it replaces a container of Confluent's image, the data is on that one's anonymous volumes: " + findAnonymous}
+		Remedy: "If it replaces a Confluent container, the data is on that container's anonymous volumes: " + findAnonymous}
 }
 
 func guardedList(m MembersFacts) Decision {
 	return refusal(GuardedList, errors.New("server "+m.Guard), ". ",
-		"A fixed list must have the same voters and observers, or it may form a second ensemble")
+		"A static server list must have the same voters and observers, or it risks a split brain")
 }
 
 func (f Facts) logVolumeLost() Decision {
@@ -67,8 +67,8 @@ func (f Facts) logVolumeLost() Decision {
 		giveUp += " and " + f.acceptLoss()
 	}
 	problem := fmt.Errorf("%w: %s has snapshots, but the transaction logs were in %s", ErrLost, f.Data.Dir, was)
-	return refusal(LogVolumeLost, problem, "; ", "mount their volume there, and let dataLogDir (ZOO_DATA_LOG_DIR) name it; "+
-		"to start without the writes since the last snapshot, "+giveUp)
+	return refusal(LogVolumeLost, problem, "; ", "mount their volume there, "+
+		"and point dataLogDir (ZOO_DATA_LOG_DIR) to it; to start without the writes since the last snapshot, "+giveUp)
 }
 
 func (f Facts) logsLeftBehind() Decision {
@@ -84,22 +84,22 @@ func (f Facts) logsLeftBehind() Decision {
 func (f Facts) acceptLoss() string { return "ZOO_ACCEPT_LOSS=" + f.Container.LastStart.Code }
 
 func (f Facts) dataLost() Decision {
-	problem := fmt.Errorf("%w: %s and %s have no writes", ErrLost, f.Data.Dir, f.Logs.Dir)
-	return refusal(LostData, problem, "; ", fmt.Sprintf("mount the volumes that had them, or fill these with "+
-		"paddock restore --from BACKUP --to %s,%s; to begin anew with an empty tree, remove %s", f.Data.Dir, f.Logs.Dir, f.Container.Served))
+	problem := fmt.Errorf("%w: %s and %s contain no transactions", ErrLost, f.Data.Dir, f.Logs.Dir)
+	return refusal(LostData, problem, "; ", fmt.Sprintf("mount the original volumes, "+
+		"or run paddock restore --from BACKUP --to %s,%s; to start over with an empty tree, remove %s", f.Data.Dir, f.Logs.Dir, f.Container.Served))
 }
 
 // RefuseUnrecordable is the decision for a new server that cannot write the record Founded, for the given cause.
 func RefuseUnrecordable(cause error) Decision {
-	d := refusal(Unrecordable, errors.New("this server has no data, and could not record the start of a new ensemble"), ": ",
-		"remove the cause, or set members.found=false if the ensemble exists")
+	d := refusal(Unrecordable, errors.New("this server has no data, and cannot write the bootstrap marker for a new ensemble"), ": ",
+		"fix the following error, or set members.found=false if the ensemble already exists")
 	d.Err = fmt.Errorf("%w: %w", d.Err, cause)
 	return d
 }
 
 func (f Facts) myIDFixed() Decision {
-	return Decision{Case: MyIDFixed, Action: Refuse, Problem: "managed members need a myid that can be replaced",
-		Remedy: "do not mount that file, and set ZOO_MY_ID", Err: f.MyIDFixed}
+	return Decision{Case: MyIDFixed, Action: Refuse, Problem: "managed membership requires a writable myid file",
+		Remedy: "set ZOO_MY_ID instead of mounting it", Err: f.MyIDFixed}
 }
 
 func (f Facts) logDiskMissing() Decision {
@@ -116,13 +116,13 @@ func (f Facts) logDiskMissing() Decision {
 
 func (f Facts) unreadable() Decision {
 	problem := cmp.Or(f.Logs.Unlisted, f.Data.Unlisted)
-	return refusal(Unreadable, problem, "; ", "let the server's user list that directory")
+	return refusal(Unreadable, problem, "; ", "give the server's user permission to list that directory")
 }
 
 func (f Facts) mixedDirs() Decision {
 	misplaced := func(name, what string, from, to Place) Decision {
 		problem := fmt.Errorf("%w: %s is a %s", ErrMixedDirs, filepath.Join(Files(from.Dir), name), what)
-		remedy := "move such files to " + Files(to.Dir) + ", or let dataDir and dataLogDir name the directories that have them"
+		remedy := "move such files to " + Files(to.Dir) + ", or point dataDir and dataLogDir to the directories that contain them"
 		d := refusal(MixedDirs, problem, "; ", remedy)
 		d.serverReports = true
 		return d
@@ -141,15 +141,15 @@ func (f Facts) emptyNotAllowed() Decision {
 }
 
 func (f Facts) awaitsLeader() Decision {
-	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has copied a leader's",
-		Remedy: "If all servers are empty, restore a backup. To begin with an empty tree, start them once with db.autocreate=true, or create this file on each and restart them",
+	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has synced from a leader",
+		Remedy: "If all servers are empty, restore a backup. To start with an empty tree, start them once with db.autocreate=true, or create this file on each and restart them",
 		File:   InitializePath(f.Logs.Dir)}
 }
 
 // awaitsData has the words for the doctor. The running server tells what it has heard from the other members.
 func awaitsData() Decision {
-	return Decision{Case: AwaitsData, Action: Wait, Problem: "this server has no data, and may not begin a new ensemble",
-		Remedy: "It copies the data of a leader. If all servers are empty, restore a backup"}
+	return Decision{Case: AwaitsData, Action: Wait, Problem: "this server has no data, and is not allowed to bootstrap a new ensemble",
+		Remedy: "It will sync from a leader. If all servers are empty, restore a backup"}
 }
 
 func (f Facts) servedByOthers() Decision {
@@ -158,5 +158,5 @@ func (f Facts) servedByOthers() Decision {
 
 // Outdated explains why the members file does not count if ServedByOthers is set.
 func (m MembersFacts) Outdated() string {
-	return m.Path + ": Apache's server or an earlier paddock has served this data since, so the server lines are the members"
+	return m.Path + ": Apache ZooKeeper or an older paddock has used this data since, so the membership is taken from the server.N lines"
 }

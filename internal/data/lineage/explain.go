@@ -13,7 +13,7 @@ func (c Card) String() string {
 	case c.Seed():
 		return fmt.Sprintf("%s, which no ensemble has served", c.Origin)
 	case c.SoleVoter:
-		return fmt.Sprintf("lineage %s with writes up to zxid %s that were acknowledged by a list of one voter", c.ID, c.Zxid)
+		return fmt.Sprintf("lineage %s with writes up to zxid %s that were acknowledged by a single-voter ensemble", c.ID, c.Zxid)
 	case c.Doubted && c.Settled:
 		return fmt.Sprintf("a tree up to zxid %s that its lineage file (%s) does not describe", c.Zxid, c.ID)
 	case c.ID == "" && c.Blank():
@@ -21,7 +21,7 @@ func (c Card) String() string {
 	case c.ID == "":
 		return fmt.Sprintf("an ensemble's data up to zxid %s", c.Zxid)
 	}
-	return fmt.Sprintf("lineage %s up to zxid %s, which began with %s", c.ID, c.Zxid, c.Origin)
+	return fmt.Sprintf("lineage %s up to zxid %s, initialized from %s", c.ID, c.Zxid, c.Origin)
 }
 
 // String describes the origin for an operator.
@@ -35,15 +35,15 @@ func (o Origin) String() string {
 		}
 		return fmt.Sprintf("data restored from a backup as of %s (zxid %s)", o.Time, o.At)
 	case Single:
-		return fmt.Sprintf("the data of a single server that served alone up to zxid %s", o.Zxid)
+		return fmt.Sprintf("the data of a standalone server up to zxid %s", o.Zxid)
 	case Alone:
-		return fmt.Sprintf("the data of a former member that served alone up to zxid %s", o.Zxid)
+		return fmt.Sprintf("the data of a former member that ran standalone up to zxid %s", o.Zxid)
 	case Copied:
-		return fmt.Sprintf("files that were copied or chopped at zxid %s", o.Zxid)
+		return fmt.Sprintf("files that were copied or truncated at zxid %s", o.Zxid)
 	case Recovered:
-		return fmt.Sprintf("the data that a recovery went on with after zxid %s", o.At)
+		return fmt.Sprintf("a forced recovery at zxid %s", o.At)
 	case Minority:
-		return fmt.Sprintf("the data that a minority with an edited list went on with after zxid %s", o.At)
+		return fmt.Sprintf("a minority that continued with an edited server list after zxid %s", o.At)
 	}
 	return "the data of an earlier server"
 }
@@ -61,8 +61,8 @@ func Remedies(own Card, otherName string, other Card, outvoted bool) string {
 // RemedySteps says how to end a conflict in favour of either history, the less harmful way first.
 // outvoted says that the other history is the one in service.
 func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps []string) {
-	theirs := fmt.Sprintf("To go on with the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
-	ours := fmt.Sprintf("To go on with this server's data, stop %s and every server with the same data, "+
+	theirs := fmt.Sprintf("To keep the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
+	ours := fmt.Sprintf("To keep this server's data, stop %s and every server with the same data, "+
 		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
 	yields := own.spare()
 	if own.spare() == other.spare() {
@@ -70,7 +70,7 @@ func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps [
 	}
 	if !own.spare() && !other.spare() {
 		// A foreign member and one that new servers have outnumbered see the same cards.
-		steps = append(steps, "Both histories have served clients, so first save both with paddock backup, and find out which one the clients need.")
+		steps = append(steps, "Both data sets have served clients, so first back up both with paddock backup, and determine which one the clients need.")
 	}
 	if yields {
 		return append(steps, theirs, ours)
@@ -85,7 +85,7 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 	if inContainer {
 		takeBack = `stop its servers, and run "paddock container recover --take-back" in this container`
 	}
-	text = fmt.Sprintf("this server has %s; a recovery has replaced that by lineage %s after zxid %s, as server %d has said", own, r.ID, r.At, r.Server)
+	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage %s after zxid %s, as reported by server %d", own, r.ID, r.At, r.Server)
 	return text, []string{
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data.",
 		"This server may have writes that the recovered ensemble lacks, so first save them with paddock backup --uncommitted.",
@@ -96,9 +96,9 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 
 // ExplainHearsay is like Explain, for a server that knows of the successor only from another replaced server.
 func (r Replacement) ExplainHearsay(otherName string, own Card) (text, step string) {
-	text = fmt.Sprintf("this server has %s; %s has that history too, and has heard that a recovery goes on as lineage %s after zxid %s",
+	text = fmt.Sprintf("this server has %s; %s has the same lineage, and reports that a recovery replaced it with lineage %s after zxid %s",
 		own, otherName, r.ID, r.At)
-	return text, fmt.Sprintf("Stop this server, or let it reach server %d of the recovered ensemble. Keep its files.", r.Server)
+	return text, fmt.Sprintf("Stop this server, or restore its connectivity to server %d of the recovered ensemble. Keep its files.", r.Server)
 }
 
 // spare reports whether the data has no writes of its own.
@@ -112,7 +112,7 @@ func (r Relation) Evidence() string {
 	case Diverged, Foreign:
 		return "; their logs have different transactions with the same zxid"
 	case Unproven:
-		return "; no transaction that they have in common was found"
+		return "; no common transaction was found"
 	}
 	return ""
 }

@@ -383,7 +383,7 @@ func TestSoleVoterEndsWithALaterEpochsTransaction(t *testing.T) {
 func TestHarmlessRemedyComesFirst(t *testing.T) {
 	live, fresh := Card{Lineage: settled("x", Origin{}), Zxid: late}, Card{Lineage: settled("y", Origin{}), Zxid: proto.NewZxid(1, 1)}
 	backup := Card{Lineage: Lineage{Origin: restored}, Zxid: restored.Zxid}
-	const look, yield, insist = "Both histories have served clients, so first save both", "To go on with the data of server 2", "To go on with this server's"
+	const look, yield, insist = "Both data sets have served clients, so first back up both", "To keep the data of server 2", "To keep this server's"
 	for _, tc := range []struct {
 		name       string
 		own, other Card

@@ -128,7 +128,7 @@ func (s *Store) warnMisplaced() {
 			continue
 		}
 		if files, _, err := s.list(outer, f.prefix); err == nil && len(files) > 0 {
-			s.log.Warn("this data file is not read: dataDir and dataLogDir name the directory that contains version-2", "file", files[0].Path, "read", f.dir)
+			s.log.Warn("ignoring this data file: dataDir and dataLogDir must point to the parent of version-2", "file", files[0].Path, "read", f.dir)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func (s *Store) prepareDir(dir string) error {
 			return fmt.Errorf("storage: %s: %w", dir, ErrNoDir)
 		}
 		if err := s.makeDir(dir); errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("storage: %s: %w: %w (a link that leads nowhere?)", dir, ErrNotMade, err)
+			return fmt.Errorf("storage: %s: %w: %w (a dangling symlink?)", dir, ErrNotMade, err)
 		} else if err != nil {
 			return fmt.Errorf("storage: %s: %w: %w", dir, ErrNotMade, err)
 		}

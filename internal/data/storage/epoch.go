@@ -112,7 +112,7 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 	}
 	if noCurrent || current != before {
 		if !noCurrent {
-			s.log.Warn("the history ends in a later epoch than currentEpoch: the server died before it had saved the epoch",
+			s.log.Warn("the log ends in a later epoch than currentEpoch: the server crashed before saving the epoch",
 				"file", path(CurrentEpoch), "was", before, "is", current)
 		}
 		if err := s.WriteEpoch(CurrentEpoch, current); err != nil {

@@ -78,11 +78,11 @@ const (
 	// A copy of only the newest snapshot and log is a common backup, and the log before it often has a
 	// transaction that the snapshot lacks. So the operator may have no other backup to restore.
 	hintMissing = "nothing was changed; put the missing log back, " +
-		"or empty this server if other members have the data. Otherwise " + AdviceAcceptLoss
+		"or wipe this server if other members have the data. Otherwise " + AdviceAcceptLoss
 )
 
 // AdviceAcceptLoss says how to go on with files that lack transactions.
-const AdviceAcceptLoss = "give up the missing transactions, and the later writes that need them: " +
+const AdviceAcceptLoss = "accept the loss of the missing transactions, and of later writes that depend on them: " +
 	"run paddock snapshot repair SOURCE --accept-loss --output DIR, with the zoo.cfg or the backup as SOURCE, " +
 	"move the server's version-2 directories away, and run paddock restore --from DIR --to ZOO.CFG"
 

@@ -64,7 +64,7 @@ func (s *Store) noteReach(logs, snapshots []File, now time.Time, cut bool) {
 	}
 	was, r := s.Reach(), Reach{From: s.timeAfter(logs, s.lastShown(snapshots[i]), now)}
 	if r.Cut = (cut || was.Cut) && now.Sub(r.From) < s.opt.History; r.Cut && !was.Cut {
-		s.log.Warn("room is short, so history reaches less far than autopurge.history says", "from", r.From.UTC().Format(time.RFC3339Nano), "want", s.opt.History)
+		s.log.Warn("low disk space: retaining less history than autopurge.history", "from", r.From.UTC().Format(time.RFC3339Nano), "want", s.opt.History)
 	}
 	s.reach.Store(&r)
 }

@@ -140,7 +140,7 @@ func TestHistoryYieldsToRoom(t *testing.T) {
 			t.Errorf("%s: snapshots %v, %+v", c.name, snapshots, s.Reach())
 		}
 	}
-	if n := strings.Count(said.String(), "room is short"); n != 1 {
+	if n := strings.Count(said.String(), "retaining less history"); n != 1 {
 		t.Errorf("%d warnings: %s", n, said)
 	}
 	if trimmed(t, s, hour(43)); s.Reach().Cut {

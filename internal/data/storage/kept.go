@@ -103,11 +103,11 @@ func (s *Store) keep(k ReplacedData, fill func(dirs []string) error) (ReplacedDa
 	k.Time = time.Now().UTC()
 	k.Dirs = s.keptDirs(hexName(k.Time.Format("20060102T150405.000Z"), k.Zxid))
 	if err := s.writeKept(k, fill); err != nil {
-		return ReplacedData{Zxid: k.Zxid}, errors.Join(fmt.Errorf("storage: keeping the files up to %s: %w", k.Zxid, err), s.removeKept(k))
+		return ReplacedData{Zxid: k.Zxid}, errors.Join(fmt.Errorf("storage: saving a copy of the files up to %s: %w", k.Zxid, err), s.removeKept(k))
 	}
 	surplus := s.surplus(k)
 	if len(surplus) > 0 {
-		s.log.Info("made room: removed replaced files before their day was over", "dirs", surplus)
+		s.log.Info("made room: removed replaced files before their day was over (low disk space)", "dirs", surplus)
 	}
 	return k, s.dropKept(func(old ReplacedData) bool { return slices.Contains(surplus, old.Dirs[0]) })
 }
@@ -244,7 +244,7 @@ func (s *Store) share(f File, dir string, mayLink bool) error {
 		return nil
 	}
 	if free, err := s.fs.Free(dir); err == nil && free < f.Size+logRoom {
-		return fmt.Errorf("%s has no room for a copy of %s", dir, filepath.Base(f.Path))
+		return fmt.Errorf("not enough disk space in %s for a copy of %s", dir, filepath.Base(f.Path))
 	}
 	in, err := s.countedFS().OpenFile(f.Path, userdir.ForCopy, 0)
 	if err != nil {
@@ -326,11 +326,11 @@ func (s *Store) yieldKept(why error) bool {
 	}
 	k := list[max(0, slices.IndexFunc(list, func(k ReplacedData) bool { return !k.Committed }))]
 	if err := s.Discard(k); err != nil {
-		s.log.Error("room is short, and replaced data could not be removed", "err", err)
+		s.log.Error("low disk space: failed to delete the saved copy of replaced data", "err", err)
 		return false
 	}
 	s.removals.Add(1)
-	s.log.Warn("made room: removed replaced data before its day was over", "dir", k.Dirs[0], "zxid", k.Zxid, "why", why)
+	s.log.Warn("made room: removed replaced data before its day was over (low disk space)", "dir", k.Dirs[0], "zxid", k.Zxid, "why", why)
 	return true
 }
 

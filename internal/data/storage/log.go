@@ -282,7 +282,7 @@ func (l *Log) explain(op string, err error) error {
 }
 
 func (l *Log) explainAt(op, path string, end int64, err error) error {
-	return fmt.Errorf("storage: %s of the transaction log %s at offset %d failed, nothing more is acknowledged: %w",
+	return fmt.Errorf("storage: %s of the transaction log %s at offset %d failed, no more writes are accepted: %w",
 		op, path, end, withFree(l.store.fs, l.store.logDir, err))
 }
 
@@ -293,7 +293,7 @@ func withFree(fsys vfs.FS, dir string, err error) error {
 	}
 	free, e := fsys.Free(dir)
 	if e != nil {
-		return fmt.Errorf("%w (make room in %s and start it again)", err, dir)
+		return fmt.Errorf("%w (free up disk space in %s and restart the server)", err, dir)
 	}
-	return fmt.Errorf("%w (%d KiB are free for this server in %s; make room and start it again)", err, free>>10, dir)
+	return fmt.Errorf("%w (%d KiB are free for this server in %s; free up disk space and restart the server)", err, free>>10, dir)
 }

@@ -214,7 +214,7 @@ func (r *logReader) next() (Entry, bool, error) {
 		if err != nil {
 			return Entry{}, false, err
 		}
-		damage := r.corrupt(at, nil, "entry checksum is %x, its content gives %x", sum, got)
+		damage := r.corrupt(at, nil, "checksum mismatch: the entry has %x, computed %x", sum, got)
 		if !unwrittenSector(all, at, at, at+int64(len(all))) {
 			return Entry{}, false, damage
 		}

@@ -107,7 +107,7 @@ func (s *Store) ReadRange(after, upTo proto.Zxid, fn func(zxid proto.Zxid, paylo
 	return nil
 }
 
-const hintRange = "the learner needs the tree"
+const hintRange = "the learner needs a snapshot"
 
 // readDurable calls each for the durable entries from the last one at or before z on, and for some
 // earlier ones. It returns false if no log begins at or before z.

@@ -65,10 +65,10 @@ func (s *Store) WithRoom(write func() error) error {
 func (s *Store) makeRoom(why error) error {
 	removed, err := s.Purge()
 	if len(removed) > 0 {
-		s.log.Warn("made room: removed old snapshots and logs that no recovery needs", "removed", names(removed), "files", len(removed), "why", why)
+		s.log.Warn("made room: removed old snapshots and logs that no recovery needs (low disk space)", "removed", names(removed), "files", len(removed), "why", why)
 	}
 	if err != nil {
-		s.log.Error("room is short, and old snapshots and logs could not be removed", "err", err)
+		s.log.Error("low disk space: failed to delete old snapshots and logs", "err", err)
 	}
 	// Replaced data goes last. It may share the files that were just removed.
 	for more := len(removed) == 0; more || s.scarce(s.snapDir) || s.scarce(s.logDir); more = false {
@@ -113,7 +113,7 @@ func (s *Store) crowded() bool { return s.scarce(s.snapDir) && s.scarce(s.logDir
 func (s *Store) keepRoom() error {
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if s.scarce(dir) {
-			err := fmt.Errorf("less than %d MiB are left in %s", logRoom>>20, dir)
+			err := fmt.Errorf("less than %d MiB of disk space is left in %s", logRoom>>20, dir)
 			s.makeRoom(err)
 			if s.scarce(dir) {
 				return err

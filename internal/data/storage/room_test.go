@@ -173,7 +173,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 			s = mustOpen(t, testOptions(f))
 			r, err := s.Recover(newMapTree())
 			if !c.starts {
-				if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "make room and start it again") || fingerprint(t, f) != before {
+				if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "free up disk space and restart the server") || fingerprint(t, f) != before {
 					t.Errorf("%v, and the directory is\n%s", err, fingerprint(t, f))
 				}
 				return

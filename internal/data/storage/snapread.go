@@ -80,7 +80,7 @@ func (r *snapReader) seal() error {
 		return err
 	}
 	if got := binary.BigEndian.Uint64(b); got != uint64(want) {
-		return r.corrupt(nil, "the seal says %x, the content gives %x", got, want)
+		return r.corrupt(nil, "checksum mismatch: the snapshot has %x, computed %x", got, want)
 	}
 	if !bytes.Equal(b[8:], slashPath) {
 		return r.corrupt(nil, "the seal's end marker is invalid")

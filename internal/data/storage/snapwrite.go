@@ -78,7 +78,7 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 	}
 	p.synced = p.written
 	if p.store.crowded() {
-		return n, fmt.Errorf("the remaining space is reserved for the log: %w", syscall.ENOSPC)
+		return n, fmt.Errorf("the remaining disk space is reserved for the log: %w", syscall.ENOSPC)
 	}
 	start := time.Now()
 	if err = p.file.Datasync(); err != nil || p.pause == nil {

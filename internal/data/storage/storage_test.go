@@ -129,7 +129,7 @@ func TestInnerDirectoryIsNamed(t *testing.T) {
 		o := testOptions(m)
 		o.DataDir, o.Logger = dir, slog.New(slog.NewTextHandler(&said, nil))
 		mustOpen(t, o)
-		if n := strings.Count(said.String(), "is not read: dataDir"); n != want {
+		if n := strings.Count(said.String(), "ignoring this data file: dataDir"); n != want {
 			t.Errorf("%s: %d warnings, want %d:\n%s", dir, n, want, said.String())
 		}
 	}

@@ -105,7 +105,7 @@ func (r *recovery) keepTail() {
 		err := readSynced(s.fs, f.Path, s.opt.MaxBuffer, position{}, wholeFile, func(e Entry) error { part.add(e); return nil })
 		if err != nil {
 			// Recovery does not need this log: the snapshot covers it.
-			s.log.Warn("an old log can't be read: learners that lack it are sent the tree", "file", f.Path, "error", err)
+			s.log.Warn("failed to read an old log: learners that need it will get a snapshot instead", "file", f.Path, "error", err)
 			break
 		}
 		if !t.prepend(part) {

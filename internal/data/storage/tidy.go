@@ -100,7 +100,7 @@ func (r *recovery) syncRecovered() error {
 	}
 	if n := len(paths); n > 0 && paths[n-1] != r.out.Snapshot {
 		if err := s.WithRoom(func() error { return s.rewriteEnd(paths[n-1]) }); err != nil {
-			return fmt.Errorf("storage: writing the end of the log anew: %w", withFree(s.fs, s.logDir, err))
+			return fmt.Errorf("storage: rewriting the end of the log: %w", withFree(s.fs, s.logDir, err))
 		}
 	}
 	for _, path := range paths {

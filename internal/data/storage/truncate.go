@@ -43,7 +43,7 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 		return 0, fmt.Errorf("storage: the log can't be truncated after %s: %w", z, err)
 	}
 	if err := t.run(s); err != nil {
-		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, nothing more is acknowledged: %w", z, err))
+		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("truncated the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
 	s.txns.resume(t.last, t.backlog, s.txns.files)
@@ -80,7 +80,7 @@ func (s *Store) Supersede(z proto.Zxid) error {
 		return err
 	}
 	if err := s.supersede(z); err != nil {
-		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, nothing more is acknowledged: %w", z, err))
+		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("a snapshot has replaced the log", "zxid", z)
 	s.txns.resume(z, Backlog{}, 0)

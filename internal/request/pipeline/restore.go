@@ -41,7 +41,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	for _, c := range p.clients.all() {
 		switch writes, _ := c.queue.unansweredWrite(); {
 		case writes:
-			c.drop("it has a write that may have happened, or be late: " + why)
+			c.drop("the outcome of a pending write is unknown: " + why)
 		case last > before && !c.session.Local():
 			c.drop("its session may have moved: " + why)
 		case c.watches.Len() > 0:

@@ -68,7 +68,8 @@ func (p *Preparer) hasRoom(path string, s *state, data int, owner, aclBytes int6
 	if more.room > 0 && used+more.room > room.Limit || room.Short && next.room == 0 {
 		if !p.full {
 			p.full = true
-			p.opt.Logger.Warn("there is no room for more znodes or data: requests that add some are declined, deletes and reads are served",
+			p.opt.Logger.Warn("there is no room for more znodes or data: requests that add some are declined, "+
+				"deletes and reads are served (maximum tree size reached, or out of memory)",
 				"bytes", used, "limit", room.Limit, "systemHasMemory", !room.Short)
 		}
 		return false

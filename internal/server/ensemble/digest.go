@@ -58,7 +58,7 @@ func (n *node) record(o *zab.Out) {
 	}
 	n.disk.then(func() {
 		if err := n.opt.Store.WriteDigestNote(note); err != nil {
-			n.log.Error("this server will not remember the state of its digest after a restart", "err", err)
+			n.log.Error("failed to save the digest check's state: it will be lost on restart", "err", err)
 		}
 	})
 }

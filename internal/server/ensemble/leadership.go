@@ -48,7 +48,7 @@ const txnOverheadBytes = 32 + 12
 // membership.
 func (l *leadership) Reconfigure(q *proto.Reconfig, z proto.Zxid) (config []byte, code proto.Code) {
 	if l.opt.Fixed {
-		l.log.Warn("a reconfig is refused", "why", "this server could not keep other members: nothing can be written beside its configuration file")
+		l.log.Warn("a reconfig is refused", "why", "this server cannot save a new membership: its configuration directory is not writable")
 		return nil, proto.ErrReconfigDisabled
 	}
 	text := func(s string) string {

@@ -57,7 +57,7 @@ func (l *listener) reopen() {
 	l.links.StopListening()
 	l.retryAt = never
 	own, err := l.own()
-	problem := "the quorum port cannot be opened: nobody can follow"
+	problem := "the quorum port cannot be opened: followers cannot connect"
 	switch {
 	case l.port == noPort:
 		return

@@ -178,7 +178,7 @@ func (l *loop) step(ev zab.Event) {
 // execute does what the peer asks for, in the order of Out's fields.
 func (l *loop) execute(o *zab.Out) error {
 	if o.Stop != nil {
-		return fmt.Errorf("this server cannot go on in its ensemble: %w", o.Stop)
+		return fmt.Errorf("this server cannot remain in its ensemble: %w", o.Stop)
 	}
 	for _, c := range o.Close {
 		l.view.left(c.Link)

@@ -20,7 +20,7 @@ func (n *node) askOracle() {
 	for {
 		yes, err := readOracle(n.opt.Oracle)
 		if err != nil && (logged == nil || logged.Error() != err.Error()) {
-			n.log.Warn("the oracle cannot be read: this server does not go on alone", "err", err)
+			n.log.Warn("the oracle cannot be read: this server will not lead without the other voter", "err", err)
 		}
 		logged = err
 		n.events.put(zab.Oracle{Yes: yes})

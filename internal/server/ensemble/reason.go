@@ -55,7 +55,7 @@ func (r *Reason) text(detailed bool) string {
 	return text + ". " + r.Remedy
 }
 
-const adviceDoctor = `If this lasts, run "paddock doctor" with the addresses of all members`
+const adviceDoctor = `If this persists, run "paddock doctor" with the addresses of all members`
 
 // whyNotServing returns nil if a server with the status s serves. view.mu must not be held.
 func (n *node) whyNotServing(s zab.Status) *Reason {
@@ -67,7 +67,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	}
 	guards := n.LineageStatus()
 	if guards.Outside != "" {
-		cause := "it stays out of its ensemble, which has another history: " + guards.Outside
+		cause := "it stays out of its ensemble because of a lineage (cluster ID) mismatch: " + guards.Outside
 		return &Reason{Cause: cause, Remedy: strings.TrimSuffix(guards.Remedy, ".")}
 	}
 	if s.Stage == zab.Broadcast {
@@ -75,33 +75,33 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	}
 	r := &Reason{Cause: fmt.Sprintf("it is not in sync with a leader (%s)", stateText(s))}
 	if n.opt.StallAfter > 0 && n.disk.hangs(n.opt.StallAfter) { // it then asks no voter, and all would seem silent
-		r.Cause += ": its disk hangs"
-		r.Remedy = "Check the disk. The server goes on when the disk does"
+		r.Cause += ": its disk I/O is stalled"
+		r.Remedy = "Check the disk. The server resumes when the I/O completes"
 		return r
 	}
 	if n.isTwin.Load() {
-		r.Cause += fmt.Sprintf(": another server has its id %d, and runs at the address of that id", n.opt.Sid)
-		r.Remedy = "Stop this server, or give it the myid of its own server line"
+		r.Cause += fmt.Sprintf(": duplicate myid: another server has the id %d, and is running at the address configured for that id", n.opt.Sid)
+		r.Remedy = "Stop this server, or set its myid to the N of its own server.N line"
 		return r
 	}
 	r.Missing = n.missingVoters(s)
 	var wait string // the first sentence says what the server waits for, and the others are the remedy
 	switch {
 	case guards.RecoveryWaits != "":
-		r.Cause, wait = "its recovery waits", guards.RecoveryWaits
+		r.Cause, wait = "its recovery is blocked", guards.RecoveryWaits
 	case guards.Waits != "":
-		r.Cause, wait = "it waits, so that edited lists of members form no second quorum", guards.Waits
+		r.Cause, wait = "it is waiting to avoid a split brain after a server list change", guards.Waits
 	case guards.MembersWait != "":
 		wait = guards.MembersWait
 	case n.opt.EmptyWait != "" && s.Role == proto.Looking && !n.hasServed.Load():
 		wait = n.opt.EmptyWait
 	case s.Role == proto.Leading && n.cannotListen.Load():
-		wait = "its quorum port cannot be opened. Free the port, or correct this server's line: the log has the error"
+		wait = "its quorum port cannot be opened. Free the port, or correct this server's server.N line; see the log for the error"
 	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
 		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
-		wait = "too few voters answer. Start those servers, or repair the way to them. " +
-			`Only if they are lost for good, run "` + n.recoverCommand() + `"`
+		wait = "too few voters answer (no quorum). Start those servers, or restore network connectivity to their election ports. " +
+			`Only if they are permanently lost, run "` + n.recoverCommand() + `"`
 	}
 	if wait != "" {
 		cause, remedy, _ := strings.Cut(wait, ". ")
@@ -140,7 +140,7 @@ func (n *node) missingVoters(s zab.Status) (missing []Missing) {
 			continue
 		}
 		if s.Role == proto.Leading && n.ballots.Connected(sid) {
-			missing = append(missing, Missing{Sid: sid, Summary: "it has not come to this server's quorum port"})
+			missing = append(missing, Missing{Sid: sid, Summary: "it has not connected to this server's quorum port"})
 		} else if err := n.ballots.Trouble(sid, inRole); err != nil {
 			missing = append(missing, Missing{sid, peernet.Summary(err), err})
 		}
@@ -163,7 +163,7 @@ func (n *node) noteDial(sid int64, err error) {
 	if err != nil {
 		n.unjoined.Store(&Missing{sid, "on the quorum port, " + peernet.Summary(err), err})
 	} else if last := n.unjoined.Load(); last == nil || last.Sid != sid {
-		n.unjoined.Store(&Missing{Sid: sid, Summary: "it is elected, and its quorum port has not answered yet"})
+		n.unjoined.Store(&Missing{Sid: sid, Summary: "it is the elected leader, but its quorum port has not responded yet"})
 	}
 }
 

@@ -62,10 +62,10 @@ func (d *Driver) replace(ctx context.Context, r replacement) error {
 		return err
 	}
 	if err := d.awaitEpoch(ctx, r.epoch); err != nil {
-		return fmt.Errorf("the next leader will keep or undo the restore, and there is none yet: %w", err)
+		return fmt.Errorf("the outcome is unknown until a new leader is elected, which will keep or undo the restore: %w", err)
 	}
 	if d.restores.Load() != before {
-		return errors.New("another server took the lead and may have undone the restore: repeat it there")
+		return errors.New("another server became the leader and may have undone the restore: repeat it there")
 	}
 	return nil
 }
@@ -94,8 +94,8 @@ func (d *Driver) begin(ctx context.Context, r replacement) error {
 		if !leads {
 			return ErrNotLeader
 		}
-		return errors.New("nothing was restored: the leader is busy with a hand-over or a reconfig, or its quorum needs " +
-			"a voter of an earlier version. Upgrade that voter, or repeat the command when all voters follow")
+		return errors.New("nothing was restored: a leadership transfer or reconfig is in progress, " +
+			"or the quorum depends on a voter with an older version. Upgrade that voter, or retry when all voters are in sync")
 	}
 }
 

@@ -103,7 +103,7 @@ func (r *role) setLineageStatus(s *zab.LineageStatus) {
 		n.applier.then(0, func() { n.opt.Pipeline.Disconnect("a recovery has replaced this server's ensemble") })
 	}
 	if s.Rival != was.Rival && s.Rival != "" {
-		n.log.Error("a second ensemble serves beside this one: " + s.Rival + ". " + zab.RivalRemedy)
+		n.log.Error("a second ensemble serves beside this one (split brain): " + s.Rival + ". " + zab.RivalRemedy)
 	}
 	if s.Hides() == was.Hides() {
 		return
@@ -142,7 +142,7 @@ func (r *role) runTimers(now time.Duration) time.Duration {
 			r.view.setReadOnly(true)
 			r.opt.Pipeline.ReadOnly()
 		})
-		r.log.Warn("no leader is in sight: clients that accept it are served reads")
+		r.log.Warn("no leader is reachable: serving read-only clients")
 	}
 	return min(r.listener.retryAt, r.silenceAt, r.readOnlyAt)
 }
@@ -196,7 +196,7 @@ func (r *role) save(what string, write func(*quorum.Config) error, c *quorum.Con
 	}
 	r.disk.must(func() error {
 		if err := write(c); err != nil {
-			return fmt.Errorf("%s cannot be kept: %w", what, err)
+			return fmt.Errorf("failed to save %s: %w", what, err)
 		}
 		return nil
 	})
@@ -205,7 +205,7 @@ func (r *role) save(what string, write func(*quorum.Config) error, c *quorum.Con
 func (r *role) saveDesiredMembers(desired quorum.DesiredMembers) {
 	r.disk.must(func() error {
 		if err := r.opt.DesiredMembers(desired); err != nil {
-			return fmt.Errorf("the state of the list of members cannot be kept: %w", err)
+			return fmt.Errorf("failed to save the desired membership: %w", err)
 		}
 		return nil
 	})

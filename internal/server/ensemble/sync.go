@@ -89,7 +89,7 @@ func (n *node) restore(r zab.Restore) {
 	if r.Link != 0 {
 		load := func(in *bufio.Reader) error { return n.loadSnap(in, r.Zxid, r.Wrong) }
 		if !n.links.LoadBody(r.Link, load) {
-			n.events.put(zab.Restored{Zxid: r.Zxid, Err: errors.New("the connection to the leader has ended")})
+			n.events.put(zab.Restored{Zxid: r.Zxid, Err: errors.New("lost the connection to the leader")})
 		}
 		return
 	}
@@ -163,7 +163,7 @@ func (n *node) probe(p zab.Probe) {
 		v.Close()
 		got, err := n.opt.Store.ProbeLog(p.Zxid, max(limit, n.opt.MinLogBytes))
 		if err != nil {
-			n.log.Warn("the log cannot be read for a learner: it is sent the tree", "zxid", p.Zxid, "err", err)
+			n.log.Warn("failed to read the log for a learner: sending a snapshot instead", "zxid", p.Zxid, "err", err)
 		}
 		n.events.put(zab.Probed{Link: p.Link, Usable: err == nil && got.Usable, Prev: got.Prev, Next: got.Next, PrevTxn: got.PrevTxn})
 	})

@@ -66,7 +66,7 @@ func (f *FirstRestore) stage(ctx context.Context, due func() bool) bool {
 		if err == nil || ctx.Err() != nil {
 			return err == nil
 		}
-		f.Log.Error("the backup cannot be restored: no client is served until a later attempt works", "err", err, "next_attempt_in", pause)
+		f.Log.Error("failed to restore the backup; not serving clients until a retry succeeds", "err", err, "next_attempt_in", pause)
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
@@ -84,7 +84,7 @@ func (f *FirstRestore) Install() error {
 	defer unlock()
 	defer userdir.RemoveAll(f.staging())
 	if !datadir.Inspect(vfs.OS, f.DataDir, f.LogDir).Unused() {
-		f.Log.Warn("the backup is not used, since this server has got data meanwhile")
+		f.Log.Warn("skipping the restore: this server has received data in the meantime")
 		return nil
 	}
 	if err := userdir.MkdirAll(f.LogDir, 0o755); err != nil {

@@ -48,45 +48,45 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	hasData := h.LineageStatus.Last > 0
 	switch {
 	case desired == nil || !cfg.Distributed():
-		return reply{answer, "this server is no member of an ensemble with members.managed"}
+		return reply{answer, "this server is not a member of an ensemble with members.managed"}
 	case h.Mode != "looking":
-		return reply{answer, `this server has a leader. "paddock restore --admin" replaces the data of an ensemble that serves`}
+		return reply{answer, `this server has a leader. To replace the data of a running ensemble, use "paddock restore --admin"`}
 	case !desired.List.IsVoter(desired.Self):
-		return reply{answer, "this server is no voter in ZOO_SERVERS. Run the command on one that is"}
+		return reply{answer, "this server is not a voter in ZOO_SERVERS. Run the command on a voter"}
 	case mail.Backup && hasData:
-		return reply{answer, "this server has data. Run the command without --from, or empty all servers first"}
+		return reply{answer, "this server has data. Run the command without --from, or wipe all servers first"}
 	case !hasData && h.LineageStatus.HasData != 0:
 		// Beside a backup that voter would never be elected, so the last copy would not serve.
-		return reply{answer, fmt.Sprintf("this server has no data, but server %d has. "+
-			"Run the command there, without --from. To give up that data for a backup, empty all servers first",
+		return reply{answer, fmt.Sprintf("this server has no data, but server %d does. "+
+			"Run the command there, without --from. To discard that data and restore a backup, wipe all servers first",
 			h.LineageStatus.HasData)}
 	case !mail.Backup && !hasData:
 		if !h.LineageStatus.Empty && !leaderless { // Last is also 0 as a search begins
 			return reply{}
 		}
-		return reply{answer, "this server has no data. Run the command on one that has, or with --from"}
+		return reply{answer, "this server has no data. Run the command on a server with data, or add --from"}
 	case h.LineageStatus.Outside != "":
-		return reply{answer, "the other servers have another history: " + h.LineageStatus.Outside + ". " + h.LineageStatus.Remedy}
+		return reply{answer, "the other servers have a different lineage (cluster ID): " + h.LineageStatus.Outside + ". " + h.LineageStatus.Remedy}
 	case h.LineageStatus.LeftOut != 0:
-		return reply{answer, fmt.Sprintf("server %d has newer data, and is no voter in ZOO_SERVERS. Add it there, or stop it to give up its writes", h.LineageStatus.LeftOut)}
+		return reply{answer, fmt.Sprintf("server %d has newer data, but is not a voter in ZOO_SERVERS. Add it there, or stop it to discard its writes", h.LineageStatus.LeftOut)}
 	}
 	leftOut := slices.DeleteFunc(h.Membership.Voters(), desired.List.IsVoter)
 	mayReturn := func(id int64) bool { return !slices.Contains(mail.Gone, id) }
 	switch {
 	case slices.ContainsFunc(leftOut, mayReturn):
 		ids, _ := json.Marshal(leftOut) // numbers cannot fail
-		return reply{answer, fmt.Sprintf("ZOO_SERVERS leaves out the voters %s. If they are only stopped or cut off, they have writes that would be lost, "+
-			"and may go on as a second ensemble. List them and start them, if need be empty. "+
-			"Or make sure that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]"))}
+		return reply{answer, fmt.Sprintf("ZOO_SERVERS omits the voters %s. If they are only stopped or partitioned, "+
+			"their writes would be lost, and they could cause a split brain. List and start them, "+
+			"without data if necessary. Or confirm that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]"))}
 	case mail.DryRun:
-		data := fmt.Sprintf("the newest data that is left. This server's ends at %s; writes that only lost servers had are given up", h.LineageStatus.Last)
+		data := fmt.Sprintf("the newest surviving data. This server's data ends at %s; writes that only the lost servers had are discarded", h.LineageStatus.Last)
 		if mail.Backup {
-			data = "the backup. Later writes are given up"
+			data = "the backup. Later writes are discarded"
 		}
 		if mail.Backup && h.LineageStatus.MayHaveData != 0 {
 			data += ". It would first wait, since " + mayHaveData(h.LineageStatus.MayHaveData)
 		}
-		return reply{plan, fmt.Sprintf("would go on with the voters %v in place of %v, and with %s", desired.List.Voters(), h.Membership.Voters(), data)}
+		return reply{plan, fmt.Sprintf("would continue with the voters %v instead of %v, and with %s", desired.List.Voters(), h.Membership.Voters(), data)}
 	case mail.Backup && h.LineageStatus.MayHaveData != 0:
 		why := mayHaveData(h.LineageStatus.MayHaveData)
 		if mail.Waits != why {
@@ -99,6 +99,6 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 }
 
 func mayHaveData(sid int64) string {
-	return fmt.Sprintf("server %d has not answered, and may have newer data than the backup. "+
-		"Start it, or take it out of ZOO_SERVERS", sid)
+	return fmt.Sprintf("server %d has not responded, and may have newer data than the backup. "+
+		"Start it, or remove it from ZOO_SERVERS", sid)
 }

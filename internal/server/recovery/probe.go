@@ -41,7 +41,7 @@ func checkSilent(ctx context.Context, dial Dial, members *quorum.Config, ids []i
 	probes.Wait()
 	for i, address := range addresses {
 		if address != "" {
-			return fmt.Errorf("server %d is not gone: it answers at %s. Keep it in the list, or stop it to give up its writes", ids[i], address)
+			return fmt.Errorf("server %d is not gone: it responds at %s. Keep it in the server list, or stop it to discard its writes", ids[i], address)
 		}
 	}
 	return ctx.Err() // an interrupted probe shows nothing

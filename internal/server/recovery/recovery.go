@@ -72,14 +72,14 @@ func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, resto
 		return "", fmt.Errorf("the server has not confirmed the take-back after %v: run the command again", timeout)
 	}
 	if !answered && mail.Taken {
-		why := cmp.Or(mail.Waits, "the logs of the servers say for what")
-		return "", fmt.Errorf("the ensemble does not serve after %v, and this server goes on waiting: %s", timeout, why)
+		why := cmp.Or(mail.Waits, "see the server logs for the reason")
+		return "", fmt.Errorf("the ensemble is not serving after %v, and this server is still waiting: %s", timeout, why)
 	}
 	if !answered && mail.Waits != "" {
 		return "", fmt.Errorf("nothing was changed: %s", mail.Waits)
 	}
 	if !answered {
-		return "", errors.New("no server of paddock container runs on this volume, or it has only just lost its leader: nothing was changed")
+		return "", errors.New(`no "paddock container" server is running on this volume, or it has only just lost its leader: nothing was changed`)
 	}
 	refusal, plan, err := box.Result()
 	switch {

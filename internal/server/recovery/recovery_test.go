@@ -90,23 +90,23 @@ func TestJudge(t *testing.T) {
 		"an election":            {func(s *scene) { s.leaderless = false }, nothing, ""},
 		"taken":                  {func(s *scene) { s.mail.Taken = true }, nothing, ""},
 		"done":                   {func(s *scene) { s.mail.Taken, s.h.Serving = true, true }, answer, ""},
-		"a fixed list":           {func(s *scene) { s.cfg.Ensemble.DesiredMembers = nil }, answer, "no member of an ensemble with members.managed"},
+		"a fixed list":           {func(s *scene) { s.cfg.Ensemble.DesiredMembers = nil }, answer, "not a member of an ensemble with members.managed"},
 		"a leader":               {func(s *scene) { s.h.Mode = "follower" }, answer, "has a leader"},
-		"no voter":               {func(s *scene) { s.cfg.Ensemble.DesiredMembers.Self = 3 }, answer, "this server is no voter"},
+		"no voter":               {func(s *scene) { s.cfg.Ensemble.DesiredMembers.Self = 3 }, answer, "this server is not a voter"},
 		"a backup beside data":   {func(s *scene) { s.mail.Backup = true }, answer, "this server has data"},
 		"a backup":               {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last = true, 0 }, take, ""},
-		"another has data":       {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.HasData = true, 0, 2 }, answer, "server 2 has. Run the command there"},
-		"another is silent":      {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = true, 0, 2 }, explain, "server 2 has not answered"},
+		"another has data":       {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.HasData = true, 0, 2 }, answer, "server 2 does. Run the command there"},
+		"another is silent":      {func(s *scene) { s.mail.Backup, s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = true, 0, 2 }, explain, "server 2 has not responded"},
 		"a dry run would wait": {func(s *scene) {
 			s.mail.Backup, s.mail.DryRun = true, true
 			s.h.LineageStatus.Last, s.h.LineageStatus.MayHaveData = 0, 2
-		}, plan, "first wait, since server 2 has not answered"},
+		}, plan, "first wait, since server 2 has not responded"},
 		"no data":              {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
 		"a search begins":      {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
-		"another history":      {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "another history: x"},
+		"another history":      {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "a different lineage (cluster ID): x"},
 		"newer data elsewhere": {func(s *scene) { s.h.LineageStatus.LeftOut = 3 }, answer, "server 3 has newer data"},
 		"a voter may return":   {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},
-		"a dry run":            {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] in place of [1 2 3]"},
+		"a dry run":            {func(s *scene) { s.mail.DryRun = true }, plan, "voters [1 2] instead of [1 2 3]"},
 	} {
 		s := scene{datadir.Mail{Open: true, Awaited: true, Request: datadir.Request{Gone: []int64{3}}}, load(), health, true}
 		row.change(&s)
@@ -130,10 +130,10 @@ func TestJudgeTakeBack(t *testing.T) {
 		"the command was killed": {datadir.Mail{}, replaced, true, nothing, ""},
 		"a dry run":              {datadir.Mail{Awaited: true, Request: datadir.Request{DryRun: true}}, replaced, false, plan, "dry run"},
 		"it has just started":    {datadir.Mail{Awaited: true}, nil, false, nothing, ""},
-		"it does not stay out":   {datadir.Mail{Awaited: true}, &lineage.Lineage{}, true, plan, "stays out for no recovery"},
+		"it does not stay out":   {datadir.Mail{Awaited: true}, &lineage.Lineage{}, true, plan, "No recovery has excluded this server"},
 		"it listens":             {datadir.Mail{Taken: true}, &lineage.Lineage{}, false, nothing, ""},
 		"it has heard nobody":    {datadir.Mail{Taken: true}, &lineage.Lineage{}, true, plan, "is taken back"},
-		"it is shut out again":   {datadir.Mail{Taken: true}, replaced, true, answer, "server 4 of the recovered ensemble still runs"},
+		"it is shut out again":   {datadir.Mail{Taken: true}, replaced, true, answer, "server 4 of the recovered ensemble is still running"},
 	} {
 		var h ensemble.Health
 		h.LineageStatus.Lineage = row.note
@@ -213,8 +213,8 @@ func TestRefusalsOfARunningServer(t *testing.T) {
 		want   string
 	}{
 		"a leader is found before the download": {"follower", nobody, true, "this server has a leader"},
-		"a voter that is to be gone answers":    {"looking", answers, false, "server 3 is not gone: it answers at 10.0.0.3:3888"},
-		"only its proxy answers":                {"looking", proxyOnly, false, "would go on"},
+		"a voter that is to be gone answers":    {"looking", answers, false, "server 3 is not gone: it responds at 10.0.0.3:3888"},
+		"only its proxy answers":                {"looking", proxyOnly, false, "would continue"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			load, h := container(t)
@@ -251,7 +251,7 @@ func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
 		if len(told) != 1 || told[0] != "the voters [2] may have newer data" {
 			t.Errorf("during the wait the operator was told %q", told)
 		}
-		if want := "after 1m0s, and this server goes on waiting: the voters [2]"; !strings.Contains(fmt.Sprint(err), want) {
+		if want := "after 1m0s, and this server is still waiting: the voters [2]"; !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	})

@@ -68,7 +68,7 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, fi
 		return "", unchanged(err)
 	}
 	if s.hasRecoveredFrom(gone) {
-		return fmt.Sprintf("This server has gone on without the servers %v already. Nothing was changed.", gone.ids()), nil
+		return fmt.Sprintf("This server has already recovered without the servers %v. Nothing was changed.", gone.ids()), nil
 	}
 	former, err := s.check(gone)
 	if err != nil {
@@ -81,7 +81,7 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, fi
 		return s.report(former, gone) + wasDryRun, nil
 	}
 	if err := s.request(files, former); err != nil {
-		return "", fmt.Errorf("the recovery is recorded only in part, so run the command again: %w", err)
+		return "", fmt.Errorf("the recovery was only partially recorded, so run the command again: %w", err)
 	}
 	return s.report(former, gone) + "\nThe recovery is recorded. Do the same on the other survivors, and then start them all.", nil
 }
@@ -93,24 +93,24 @@ func checkList(cfg *config.Config, gone Gone) error {
 	isListed := isIn(listOf(cfg))
 	for _, id := range gone.ids() {
 		if isListed(id) {
-			return fmt.Errorf("%s still lists server %d. Leave only the survivors in there, each as a participant", cfg.MembersSource(), id)
+			return fmt.Errorf("%s still lists server %d. List only the survivors, each as a participant", cfg.MembersSource(), id)
 		}
 	}
 	if !cfg.Distributed() {
-		return errors.New("the configuration is that of a single server, which cannot keep the lost servers out. " +
-			"Keep the server lines of the survivors, and set standaloneEnabled=false if there is only one")
+		return errors.New("this is a standalone configuration, which cannot fence the lost servers. " +
+			"Keep the server.N lines of the survivors, and set standaloneEnabled=false if there is only one")
 	}
 	return nil
 }
 
 // ErrRuns is wrapped by the error of Stopped for a server that answers.
-var ErrRuns = errors.New("this server runs")
+var ErrRuns = errors.New("this server is running")
 
 // claim keeps servers off the directory until unlock is called.
 func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unlock func(), err error) {
 	self, _ := listOf(cfg).Member(cfg.Ensemble.ServerID)
 	if address := answersAt(ctx, dial, self); address != "" { // Apache's server takes no lock
-		return nil, fmt.Errorf("%w, and answers at %s. Stop it first", ErrRuns, address)
+		return nil, fmt.Errorf("%w, and responds at %s. Stop it first", ErrRuns, address)
 	}
 	forServer := userdir.Writer{Like: datadir.Files(cfg.DataDir)}
 	if err := forServer.CheckUser(); err != nil && !dryRun {
@@ -141,12 +141,12 @@ func (s *survivor) hasRecoveredFrom(gone Gone) bool {
 func (s *survivor) check(gone Gone) (former *quorum.Config, err error) {
 	switch {
 	case s.last <= 0:
-		return nil, errors.New("this server has no data on its disk. Run the command on a survivor that has, and start this one with it")
+		return nil, errors.New("this server has no data on disk. Run the command on a survivor that has data, and then start both")
 	case s.note.ReplacedBy != nil:
 		text, steps := s.note.ReplacedBy.Explain(s.note.Card(s.last, s.epoch), false)
 		return nil, fmt.Errorf("%s. %s", text, strings.Join(steps, " "))
 	case !s.note.Served:
-		return nil, fmt.Errorf("this server has %s, which begins a new history anyway. Start it without this command", s.note.Origin)
+		return nil, fmt.Errorf("this server has %s, which starts a new lineage anyway. Start it without this command", s.note.Origin)
 	}
 	former, err = s.formerWith(gone)
 	if err != nil {
@@ -158,11 +158,11 @@ func (s *survivor) check(gone Gone) (former *quorum.Config, err error) {
 		return named || isListed(id)
 	})
 	if len(unnamed) > 0 {
-		return nil, fmt.Errorf("the voters %v are neither in the list nor in --gone. List those that have survived, and name the others", unnamed)
+		return nil, fmt.Errorf("the voters %v are neither in the server list nor in --gone. List the survivors, and pass the others to --gone", unnamed)
 	}
 	if former.Quorum(isListed) {
-		return nil, fmt.Errorf("the listed servers are a quorum of the voters %v, so no write is lost. "+
-			"Start them with their former list, and then remove the others as usual", former.Voters())
+		return nil, fmt.Errorf("the listed servers are a quorum of the voters %v, so no write is lost and no recovery is needed. "+
+			"Start them with their previous server list, and then remove the others as usual", former.Voters())
 	}
 	return former, nil
 }
@@ -207,8 +207,8 @@ func (s *survivor) formerWith(gone Gone) (*quorum.Config, error) {
 		}
 	}
 	if len(unknown) > 0 {
-		return nil, fmt.Errorf("the files here do not know the servers %v. If they were members, give the address of each, "+
-			"as in --gone %d=HOST:2888:3888, so that they can be told to stay out", unknown, unknown[0])
+		return nil, fmt.Errorf("this server has no record of the servers %v. If they were members, "+
+			"give the address of each, as in --gone %d=HOST:2888:3888, so that they can be fenced", unknown, unknown[0])
 	}
 	return former, nil
 }
@@ -228,19 +228,19 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 	list := listOf(s.cfg)
 	lines := []string{
 		s.describe(former),
-		fmt.Sprintf("The voters %v go on with the newest data among them, once all of them run. Later writes are lost, and all sessions end.", list.Voters()),
-		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it.", gone.ids()),
+		fmt.Sprintf("The voters %v will continue with the newest data among them, once all of them are running. Later writes are lost, and all sessions expire.", list.Voters()),
+		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it (split brain).", gone.ids()),
 		"To bring them back: back up both sides, move the lost servers' version-2 directories away, have the survivors running as voters, " +
 			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",
 	}
 	for _, m := range leftOut(former, list) {
 		if _, named := gone[m.ID]; !named {
-			lines = append(lines, fmt.Sprintf("The observer %d is not in the list, so its data does not count, and it stays out too. "+
-				"If it has survived, list it as a participant, and run this command again.", m.ID))
+			lines = append(lines, fmt.Sprintf("Observer %d is not in the server list, so its data is ignored, "+
+				"and it is fenced too. If it has survived, list it as a participant, and run this command again.", m.ID))
 		}
 	}
 	if !list.IsVoter(s.cfg.Ensemble.ServerID) {
-		lines = append(lines, "This server is an observer in the list, so its data does not count. If it is the newest, make it a participant.")
+		lines = append(lines, "This server is listed as an observer, so its data is ignored. If it has the newest data, make it a participant.")
 	}
 	return strings.Join(lines, "\n")
 }

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	nothingToTakeBack = "This server stays out for no recovery. Nothing was changed."
+	nothingToTakeBack = "No recovery has excluded this server. Nothing was changed."
 	takenBack         = "The recovery is taken back here. Do the same on the other servers that stay out"
 	wasDryRun         = "\nThis was a dry run: nothing was changed."
 )
@@ -59,8 +59,8 @@ func forgetSuccessor(cfg *config.Config, dryRun bool, files vfs.FS) (*lineage.Re
 }
 
 func describeTakeBack(successor *lineage.Replacement) string {
-	return fmt.Sprintf("This server goes on with its own data, and without the writes of lineage %s after zxid %s. "+
-		"Keep server %d and the other recovered servers stopped, or empty them: they would shut this server out again.",
+	return fmt.Sprintf("This server will continue with its own data, without the writes of lineage %s after zxid %s. "+
+		"Keep server %d and the other recovered servers stopped, or wipe them: otherwise they will fence this server again.",
 		successor.ID, successor.At, successor.Server)
 }
 
@@ -74,8 +74,8 @@ func judgeTakeBack(mail datadir.Mail, h ensemble.Health, leaderless bool) reply 
 	hasListened := h.Serving || leaderless
 	switch {
 	case mail.Taken && successor != nil:
-		return reply{answer, fmt.Sprintf("server %d of the recovered ensemble still runs, and has shut this server out again. "+
-			"Stop or empty the recovered servers, and repeat the command", successor.Server)}
+		return reply{answer, fmt.Sprintf("server %d of the recovered ensemble is still running, "+
+			"and has fenced this server again. Stop or wipe the recovered servers, and repeat the command", successor.Server)}
 	case mail.Taken && hasListened:
 		return reply{plan, takenBack + "."}
 	case mail.Taken || !mail.Awaited:

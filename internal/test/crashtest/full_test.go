@@ -218,7 +218,7 @@ func TestFullTmpfs(t *testing.T) {
 		k.srv.Kill()
 		awaitWriters(t, k.w, ended)
 		last := k.srv.Log.Tail(1)
-		for _, want := range []string{k.srv.DataDir + "/version-2/log.", "no space left on device", "KiB are free", "start it again"} {
+		for _, want := range []string{k.srv.DataDir + "/version-2/log.", "no space left on device", "KiB are free", "restart the server"} {
 			if !strings.Contains(last, want) {
 				t.Errorf("%s the last words are %q, without %q", when, last, want)
 			}

@@ -85,7 +85,7 @@ func TestRunbooks(t *testing.T) {
 		"copy behind a purge":      {aimAtCopyBehindAPurge, "seeded"},
 		"shrink to an empty voter": {aimAtShrinkToAnEmptyVoter, "list [0 1]"},
 		"growth taken back":        {aimAtGrowthTakenBack, "list [0 1]"},
-		"fork":                     {aimAtFork, "another transaction"},
+		"fork":                     {aimAtFork, "differs between the leader and this server"},
 		"foreign snapshot":         {aimAtForeignSnapshot, "outsider"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -93,8 +93,8 @@ var sessionMutants = []mutant{
 	{"epoch-from-followers-dd8b6e0", "consensus/zab", []string{
 		"e.epoch = e.settled[v.leader].peerEpoch", "if !BUG { e.epoch = e.settled[v.leader].peerEpoch }",
 		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.detector.Backoff.Failures >= liveness.FailuresAtOnce+2 {",
-		`p.look("the leader's epoch is before`, "if BUG { p.detector.Backoff.Failures = max(p.detector.Backoff.Failures, liveness.FailuresAtOnce) }\n" + `p.look("the leader's epoch is before`,
-	}, aimAtLateFollowers, "without the znodes"},
+		`p.look("the leader's epoch is older`, "if BUG { p.detector.Backoff.Failures = max(p.detector.Backoff.Failures, liveness.FailuresAtOnce) }\n" + `p.look("the leader's epoch is older`,
+	}, aimAtLateFollowers, "lacks the znodes"},
 
 	{"late-write-behind-an-observer", "request/pipeline", []string{
 		"!s.Claim(member(from)); late {", "!s.Claim(member(from)) && !BUG; late {",

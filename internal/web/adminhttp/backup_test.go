@@ -295,7 +295,7 @@ func TestOvertakenRestoreIsUndone(t *testing.T) {
 		wantTop(t, "/before", e.Server(others[0]))
 		create(t, e.Server(others[0]), "/during")
 		resume()
-		if body := <-answer; !strings.Contains(body, "another server took the lead") {
+		if body := <-answer; !strings.Contains(body, "another server became the leader") {
 			t.Errorf("the answer is %s", body)
 		}
 		wantTop(t, "/before /during", e.Servers...)

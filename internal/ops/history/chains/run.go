@@ -218,7 +218,7 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	parent, hasParent := parentIn(claims)
 	switch {
 	case hasParent:
-		r.warnf("a new chain is needed: no log continues %s, as after a restore, so the target may lack the moments in between", r.store.Path(parent))
+		r.warnf("a new chain is needed: no log continues %s, as after a restore, so point-in-time restore may have a gap", r.store.Path(parent))
 	case len(claims) < len(t.unarchived()) && !r.Unattended:
 		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or emptied, back up into a new place, or give --keep-for)",
 			backup.ErrOtherHistory, t.top)

@@ -86,8 +86,8 @@ func Advice(err error) string {
 	mayNeedProof := Unauthorized(err) || r.Status == http.StatusServiceUnavailable
 	switch {
 	case mayNeedProof && (errors.Is(r.Unproved, syscall.ENOSPC) || errors.Is(r.Unproved, syscall.EDQUOT)):
-		return fmt.Sprintf("root and the server's user need room for one empty file to prove who they are (%v): "+
-			"make room and repeat the command, or use --auth", r.Unproved)
+		return fmt.Sprintf("root and the server's user need disk space for one empty file to authenticate (%v): "+
+			"free up disk space and repeat the command, or use --auth", r.Unproved)
 	case Unauthorized(err) && r.Unproved != nil:
 		return fmt.Sprintf("%s; or %s (%v)", adviceOnAuth, asOwner, r.Unproved)
 	case Unauthorized(err):

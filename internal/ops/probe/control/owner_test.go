@@ -16,9 +16,9 @@ func TestAdviceNamesAFullDisk(t *testing.T) {
 		cause  error
 		want   string
 	}{
-		"a full disk":              {403, syscall.ENOSPC, "make room"},
-		"a full disk in the image": {503, syscall.ENOSPC, "make room"},
-		"a used-up quota":          {403, syscall.EDQUOT, "make room"},
+		"a full disk":              {403, syscall.ENOSPC, "free up disk space"},
+		"a full disk in the image": {503, syscall.ENOSPC, "free up disk space"},
+		"a used-up quota":          {403, syscall.EDQUOT, "free up disk space"},
 		"another user":             {403, syscall.EACCES, "run the command as root"},
 	} {
 		got := Advice(&Refusal{Status: tc.status, Unproved: fmt.Errorf("no file: %w", tc.cause)})

@@ -64,7 +64,7 @@ func (e *exam) checkAddresses(s *server) {
 }
 
 func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
-	const advice = "Write the name by which the others reach it. To listen on every address, set quorumListenOnAllIPs=true."
+	const advice = "Use a hostname that the other servers can reach. To listen on every address, set quorumListenOnAllIPs=true."
 	spread := slices.ContainsFunc(members.Members, func(m quorum.Member) bool { return e.reach(s, m) == quorum.Network })
 	var ports []port
 	for _, m := range members.Members {
@@ -75,7 +75,7 @@ func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
 				label(id), host).advise(advice)
 		case m.ID == id && (s.cfg == nil || s.cfg.Ensemble.ListenOnAllIPs): // it may listen elsewhere too
 		case reach != quorum.Network && spread:
-			e.find(failure, "addresses", s, "%s has the address %s, which leads to no other machine", label(m.ID), host).advise(advice)
+			e.find(failure, "addresses", s, "%s has the address %s, which is unreachable from other machines", label(m.ID), host).advise(advice)
 		}
 	}
 	e.checkClashes(s, ports)
@@ -149,7 +149,7 @@ func (e *exam) checkPorts(s *server) {
 			p.host = "127.0.0.1"
 		}
 		if addr := hostPort(p.host, p.number); e.isHere(p.host) && e.probe(addr) == nil {
-			e.find(failure, "ports", s, "the server does not answer, but a process listens on %s, %s", p.name, addr).
+			e.find(failure, "ports", s, "the server does not respond, but a process is listening on %s, %s", p.name, addr).
 				advise("Find it with ss -ltnp. If it is another program, stop it or change the port. If it is another member, check myid. " +
 					"If it is this server, it is starting, hangs or has too many connections: read its log.")
 		}
@@ -177,7 +177,7 @@ func (e *exam) checkPeers(s *server) {
 	errs := make([]error, len(ports))
 	words.InParallel(len(ports), func(i int) { errs[i] = e.probe(hostPort(ports[i].host, ports[i].number)) })
 	for i, err := range errs {
-		advice := "Start that server. If it runs, check its line and the firewall, in both directions."
+		advice := "Start that server. If it is running, check its server.N line and the firewall, in both directions."
 		if _, ok := errors.AsType[*net.DNSError](err); ok {
 			advice = "Correct the name, DNS or /etc/hosts."
 		}

@@ -19,8 +19,8 @@ const (
 	day           = 24 * time.Hour
 	expiryWarning = 30 * day
 
-	adviceRenew   = "Renew it. Then restart the server, unless it reloads its stores."
-	adviceTrusted = "Renew it, or remove it from the trust store. An entry there stays trusted after its end; an issuer that peers send does not."
+	adviceRenew   = "Renew it. Then restart the server, unless it reloads its key store automatically."
+	adviceTrusted = "Renew it, or remove it from the trust store. An expired trust store entry remains trusted; an expired intermediate CA that peers send does not."
 )
 
 // checkCertificates checks the certificates in use. They differ from those in the stores after a
@@ -38,7 +38,7 @@ func (e *exam) checkCertificates(s *server) {
 			}
 		}
 		if seconds, ok := s.metrics["paddock_"+kind+"_authority_seconds_left"]; ok {
-			e.checkEnd(s, warning, adviceTrusted, "an authority or a pinned certificate in use on the "+kind+" port, which the log names,",
+			e.checkEnd(s, warning, adviceTrusted, "a CA or pinned certificate in use on the "+kind+" port, which the log names,",
 				time.Unix(e.now().Unix()+int64(seconds), 0))
 		}
 	}
@@ -60,7 +60,7 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	deadlines, problems, err := certs.Examine(e.ctx, settings, dns{e})
 	if err != nil {
 		e.find(failure, "certificates", s, "%v", err).
-			advise("Renew or correct the store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
+			advise("Renew or correct the key store or trust store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
 		return
 	}
 	for _, p := range problems {

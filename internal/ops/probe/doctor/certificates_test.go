@@ -66,6 +66,6 @@ func TestAuthorityOfARunningServer(t *testing.T) {
 		clients := certtest.NewCA(t, certtest.Expires(time.Now().Add(9*day+time.Hour)))
 		maps.Copy(opt.Settings, clients.PairKeys("ssl.", certtest.NewCA(t).Issue("server")))
 		opt.Hooks.Security = seclibs.Libraries{}
-		newClinic(t).finds(servertest.Start(t, opt).Addr(), "warning certificates .*an authority .* in use on the client port.* 9 days")
+		newClinic(t).finds(servertest.Start(t, opt).Addr(), "warning certificates .*a CA .* in use on the client port.* 9 days")
 	})
 }

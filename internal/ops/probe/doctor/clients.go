@@ -46,8 +46,8 @@ func (e *exam) checkWatches(s *server) {
 func (c client) host() string { return c.Addr[:max(0, strings.LastIndexByte(c.Addr, ':'))] }
 
 func (e *exam) checkConnections(s *server) {
-	const advice = "Look there for a program that opens clients and does not close them. " +
-		"If the address is a proxy's, check that maxClientCnxns leaves room."
+	const advice = "Check that host for a program that opens clients and does not close them. " +
+		"If the address is a proxy's, check that maxClientCnxns is high enough."
 	byHost := map[string]int{}
 	for _, c := range s.clients {
 		byHost[c.host()]++

@@ -15,9 +15,9 @@ func TestDecisionBeforeAStart(t *testing.T) {
 	}{
 		"a new server":       {},
 		"refuse":             {keys: "db.autocreate=false", want: "error logs .* is empty and db.autocreate=false"},
-		"wait":               {keys: member + " members.found=false", want: "note logs .* does not vote until it has copied"},
-		"a container's data": {record: ".paddock.served", want: "error logs .* without data that it has had"},
-		"an ensemble of one": {keys: one, record: ".paddock.founded", want: "note logs .* may not begin a new ensemble"},
+		"wait":               {keys: member + " members.found=false", want: "note logs .* does not vote until it has synced"},
+		"a container's data": {record: ".paddock.served", want: "error logs .* previous data is missing"},
+		"an ensemble of one": {keys: one, record: ".paddock.founded", want: "note logs .* is not allowed to bootstrap a new ensemble"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

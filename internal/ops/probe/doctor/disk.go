@@ -24,7 +24,7 @@ const (
 	leastRoom = 64 << 20 // bytes beside one snapshot: the default preAllocSize
 	flushes   = 9        // in a measurement
 
-	adviceSlowDisk = "Every write waits for a flush. Give dataLogDir a faster disk, or one that nothing else uses."
+	adviceSlowDisk = "Every write waits for an fsync. Give dataLogDir a faster disk, or one that nothing else uses."
 )
 
 // checkRoom checks the free space, as this machine or else the server reports it.
@@ -67,8 +67,8 @@ func (e *exam) judgeRoom(s *server, dir string, free int64) {
 		level = failure
 	}
 	if want := spareRoom + 2*snapshot; free < want {
-		e.find(level, "disk", s, "the disk of %s is nearly full: %d MiB are free, and %d MiB should be", dir, free>>20, want>>20).
-			advise("Make room, or set autopurge.purgeInterval. Do not delete logs by hand. A server stops when its disk is full.")
+		e.find(level, "disk", s, "low disk space: the disk of %s is nearly full, with %d MiB free of the %d MiB recommended", dir, free>>20, want>>20).
+			advise("Free up disk space, or set autopurge.purgeInterval. Do not delete logs by hand. A server stops when its disk is full.")
 	}
 }
 
@@ -79,15 +79,15 @@ func (e *exam) checkFlush(s *server) {
 	}
 	dir := e.filesOf(s.cfg.DataLogDir)
 	if free, err := e.fs.Free(dir); err == nil && free < leastRoom {
-		e.unchecked(s, "no flush was measured, because the server may need the last free bytes", "disk")
+		e.unchecked(s, "fsync latency was not measured, because disk space is too low", "disk")
 		return
 	}
 	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission):
-		e.unchecked(s, "run paddock doctor as the server's user to measure a flush: "+err.Error(), "disk")
+		e.unchecked(s, "run paddock doctor as the server's user to measure a flush; if you did, fix the directory's owner or mode: "+err.Error(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
-			advise("Make room, mount the disk for writing, or replace it.")
+			advise("Free up disk space, remount the disk read-write, or replace it.")
 	case median > slowFlush:
 		e.find(warning, "disk", s, "the disk of %s is slow: a flush takes %v", s.cfg.DataLogDir, median.Round(time.Millisecond)).
 			advise(adviceSlowDisk)

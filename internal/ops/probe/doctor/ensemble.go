@@ -13,11 +13,11 @@ import (
 
 const (
 	adviceMembers = "Give all servers the same server.N lines, and restart them one at a time. " +
-		"Add or remove only one voter in each round, or two majorities can form."
-	adviceTwoLeaders = "If this lasts, these are two ensembles, and each may have writes that the other lacks. Do not make their server.N lines equal yet. " +
-		"Save both with paddock backup, find out which one the clients need, and stop the other."
-	adviceDigests = "Copy the data directories, and see what differs with paddock snapshot compare. " +
-		"Stop the server that is wrong, which may be the leader. Empty and start it only when a correct server leads."
+		"Add or remove only one voter in each round, or you risk a split brain."
+	adviceTwoLeaders = "If this persists, it is a split brain, and each side may have writes that the other lacks. " +
+		"Do not make their server.N lines equal yet. Back up both with paddock backup, determine which one the clients need, and stop the other."
+	adviceDigests = "Copy the data directories, and compare them with paddock snapshot compare. " +
+		"Stop the server with the incorrect data, which may be the leader. Wipe and restart it only once a server with correct data is the leader."
 )
 
 // checkEnsemble compares the servers with each other.
@@ -30,8 +30,8 @@ func (e *exam) checkEnsemble() {
 		return
 	}
 	for _, s := range e.withRole("standalone") {
-		e.find(failure, "members", s, "the server runs alone, so its clients do not see the ensemble's data").
-			advise("Take it out of the connect strings. To make it a member, save its data, empty it and give it the server.N lines.")
+		e.find(failure, "members", s, "the server runs standalone, so its clients do not see the ensemble's data").
+			advise("Remove it from the connect strings. To make it a member, back up its data, wipe it and give it the server.N lines.")
 	}
 	e.checkCoverage(members)
 	e.compareLists(members)
@@ -53,7 +53,7 @@ func (e *exam) checkEnsemble() {
 func (e *exam) checkSingles() {
 	singles := e.withRole("standalone")
 	for _, s := range singles[min(1, len(singles)):] {
-		e.find(warning, "members", s, "it runs alone, and so does %s: they share no data", singles[0].name).
+		e.find(warning, "members", s, "it runs standalone, and so does %s: they share no data", singles[0].name).
 			advise("If they should be an ensemble, they lack the server.N lines, and only one can keep its data. " +
 				"Otherwise examine one at a time.")
 	}
@@ -70,7 +70,7 @@ func hasID(id int64) func(*server) bool {
 func (e *exam) checkCoverage(members []*server) {
 	for _, s := range members {
 		if s.members() == nil && s.Mode == "" {
-			e.unchecked(s, "without a leader, only zoo.cfg or paddock's word diag shows the members", "myid", "addresses", "members")
+			e.unchecked(s, "without a leader, only zoo.cfg or the four-letter word diag shows the members", "myid", "addresses", "members")
 		}
 	}
 	i := slices.IndexFunc(members, func(s *server) bool { return s.members() != nil })
@@ -90,7 +90,7 @@ func (e *exam) checkCoverage(members []*server) {
 func (e *exam) compareSettings(s *server, earlier []*server) {
 	if id, known := s.id(); known {
 		if i := slices.IndexFunc(earlier, hasID(id)); i >= 0 {
-			e.find(failure, "myid", s, "it has the same id as %s, %d", earlier[i].name, id).
+			e.find(failure, "myid", s, "duplicate myid: it has the same id as %s (%d)", earlier[i].name, id).
 				advise("Give each server its own myid, unless these are two names of one server.")
 		}
 	}
@@ -125,13 +125,13 @@ func (e *exam) compareLists(members []*server) {
 	common := slices.MaxFunc(members, func(a, b *server) int { return agreeing(a) - agreeing(b) })
 	for _, s := range members {
 		if diff := e.differences(s.members(), common.members()); diff != "" {
-			e.find(failure, "members", s, "%s has other members: %s", common.name, diff).advise(advice)
+			e.find(failure, "members", s, "%s has a different membership: %s", common.name, diff).advise(advice)
 		}
 		if s.cfg == nil {
 			continue
 		}
 		if diff := e.differences(s.members(), s.cfg.Ensemble.Members); diff != "" {
-			e.find(warning, "members", s, "the file has other members than the running server: %s", diff).
+			e.find(warning, "members", s, "the membership in the file differs from the running server's: %s", diff).
 				advise("Restart the server if the file is right. Otherwise correct it before the next start.")
 		}
 	}
@@ -163,7 +163,7 @@ func (e *exam) compareEpochs(members []*server) {
 	}
 	epoch := leaders[0].leaderEpoch()
 	for _, s := range leaders[1:] {
-		e.find(failure, "epochs", s, "it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0].name, leaders[0].Zxid).
+		e.find(failure, "epochs", s, "two leaders: it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0].name, leaders[0].Zxid).
 			advise(adviceTwoLeaders)
 	}
 	for _, s := range members {
@@ -173,8 +173,8 @@ func (e *exam) compareEpochs(members []*server) {
 		}
 		if (s.role() == "" || s.Mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
 			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0].name, epoch).
-				advise("Check that its files are this ensemble's, and that the others have lost none. " +
-					"It can then join after an election, which a paddock leader starts by itself.")
+				advise("Check that its files belong to this ensemble, and that the other servers have not lost data. " +
+					"It can then join after an election, which a paddock leader triggers automatically.")
 		}
 	}
 }
@@ -202,7 +202,7 @@ func (e *exam) compareDigests(s *server, members []*server) {
 	}
 	switch {
 	case len(differ) >= agree:
-		e.find(failure, "digests", s, "its tree differs from that of %s", strings.Join(differ, " and ")).advise(adviceDigests)
+		e.find(failure, "digests", s, "its data differs from that of %s (digest mismatch)", strings.Join(differ, " and ")).advise(adviceDigests)
 	case agree > 1:
 		s.compared = true
 	case !s.compared && !s.wasRead && len(members) > 1 && s.failed["hash"] == nil:

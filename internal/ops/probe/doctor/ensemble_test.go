@@ -87,7 +87,7 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 		ln, err := testnet.Listen(t, "127.0.0.1:"+strings.Split(e.Members[lost-1], ":")[1])
 		must(t, err)
 		defer ln.Close()
-		c.finds(e.Server(lost).ConfigFile(), "error ports .* a process listens on the quorum port", short, "error server .* does not answer")
+		c.finds(e.Server(lost).ConfigFile(), "error ports .* a process is listening on the quorum port", short, "error server .* does not respond")
 	})
 }
 
@@ -142,8 +142,8 @@ func TestMemberListsThatDiffer(t *testing.T) {
 
 		file := e.Server(1).ConfigFile()
 		write(t, file, strings.Replace(read(t, file), e.Members[2], "server.3=127.0.0.1:1:2", 1))
-		c.finds(file, noLeader, "warning members .* the file has other members .* server.3 is 127.0.0.1:1:2")
-		c.finds(e.Addr(1)+","+servertest.Start(t, options()).Addr(), "error members .* runs alone", noLeader)
+		c.finds(file, noLeader, "warning members .* the membership in the file differs .* server.3 is 127.0.0.1:1:2")
+		c.finds(e.Addr(1)+","+servertest.Start(t, options()).Addr(), "error members .* runs standalone", noLeader)
 	})
 }
 
@@ -238,7 +238,7 @@ func TestDigestsThatDiffer(t *testing.T) {
 		for i, s := range e.Servers {
 			must(t, os.CopyFS(filepath.Join(s.DataDir, "version-2"), os.DirFS(histories[min(i, 1)])))
 		}
-		offline(t).finds(files(e), "error digests .*zoo1.cfg: its tree differs from that of .*zoo2.cfg .* and .*zoo3.cfg")
+		offline(t).finds(files(e), "error digests .*zoo1.cfg: its data differs from that of .*zoo2.cfg .* and .*zoo3.cfg")
 
 		e.Start(2, 3)
 		e.Leader()
@@ -247,6 +247,6 @@ func TestDigestsThatDiffer(t *testing.T) {
 		create(t, connect(t, e.Addr(1)), 130, "/n", 1, 0)
 		connect(t, e.Addr(2)) // each has then applied those
 		connect(t, e.Addr(3))
-		newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed", "error digests "+e.Addr(1)+": its tree differs")
+		newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed", "error digests "+e.Addr(1)+": its data differs")
 	})
 }

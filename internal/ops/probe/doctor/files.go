@@ -30,10 +30,10 @@ type stored struct {
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
-		return "First check that the healthy voters are a majority without this one. " +
-			"Then stop this server, move its version-2 directories away and start it again."
+		return "First check that the healthy voters form a quorum without this one. " +
+			"Then stop this server, move its version-2 directories away and start it again to resync from the leader."
 	}
-	return "If the server still runs, save its data with paddock cli export. " +
+	return "If the server is still running, save its data with paddock cli export. " +
 		"Then put the right files back, restore a backup, or see paddock log repair --help."
 }
 
@@ -98,7 +98,7 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 		misnamed := func(f storage.File) bool { return f.Path == c.Path && c.Entries > 0 && f.Zxid != c.First }
 		switch {
 		case slices.ContainsFunc(logs, misnamed):
-			e.find(level, "logs", s, "%s is foreign or was renamed: its first transaction is %s", c.Path, c.First).
+			e.find(level, "logs", s, "%s was renamed or belongs to another server: its first transaction is %s", c.Path, c.First).
 				advise("Give it its old name, or move it away if it is another server's. Servers select logs by name.")
 		case c.Err != nil:
 			e.fileError(s, level, "logs", c.Err)

@@ -82,8 +82,8 @@ func TestDamagedFiles(t *testing.T) {
 		{"missing", changes{"log.53": gone, "snapshot.5c": gone}, "error logs .* those between are missing"},
 		{"old log missing", changes{"log.21": gone}, "warning logs .* a log is missing before .*log.31"},
 		{"snapshot damaged", changes{"snapshot.5c": flipped("snapshot.5c")}, "warning logs .*snapshot.5c cannot be read"},
-		{"copy", changes{"log.5e.bak": read(t, from+"log.5e")}, "warning logs .*log.5e.bak is foreign"},
-		{"renamed", changes{"log.f": gone, "log.11": read(t, from+"log.f")}, "warning logs .*log.11 is foreign or was renamed"},
+		{"copy", changes{"log.5e.bak": read(t, from+"log.5e")}, "warning logs .*log.5e.bak is not a valid name"},
+		{"renamed", changes{"log.f": gone, "log.11": read(t, from+"log.f")}, "warning logs .*log.11 was renamed or belongs to another server"},
 		{"not a log", changes{"log.ff": "This is the log of another program.\n"}, "error logs .*log.ff: .*magic number"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestLogOfAnotherServer(t *testing.T) {
 			servers = append(servers, s)
 		}
 		write(t, servers[0].DataDir+"/version-2/log.4", read(t, servers[1].DataDir+"/version-2/log.4"))
-		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a log or snapshot is foreign")
+		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a transaction log is missing, or .* came from another server")
 	})
 }
 
@@ -168,8 +168,8 @@ func TestDisk(t *testing.T) {
 		want  []string
 	}{
 		{"good enough", 2 << 30, 90 * time.Millisecond, nil, nil},
-		{"nearly full", 500 << 20, 0, nil, []string{"warning disk .* nearly full: 500 MiB are free"}},
-		{"too full for a scratch file", 40 << 10, 0, syscall.ENOSPC, []string{"error disk .* 0 MiB are free"}},
+		{"nearly full", 500 << 20, 0, nil, []string{"warning disk .* nearly full, with 500 MiB free"}},
+		{"too full for a scratch file", 40 << 10, 0, syscall.ENOSPC, []string{"error disk .* 0 MiB free"}},
 		{"broken", 2 << 30, 0, syscall.EIO, []string{"error disk .* a write in .* failed"}},
 		{"slow", 2 << 30, 250 * time.Millisecond, nil, []string{"warning disk .* is slow: a flush takes 250ms"}},
 	} {
@@ -211,10 +211,10 @@ func TestTreeLeavesMemoryForTheServer(t *testing.T) {
 
 func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {
 	for lines, want := range map[string]string{
-		three: "are a majority without this one",
+		three: "form a quorum without this one",
 		"server.1=zk1:2888:3888 standaloneEnabled=false":                  "restore a backup",
 		"server.1=zk1:2888:3888 server.2=zk2:2888:3888":                   "restore a backup",
-		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "are a majority without this one",
+		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "form a quorum without this one",
 	} {
 		dir, c := apachesData(t, "ensemble-5/server1")
 		c.Skip = append(c.Skip, "config")

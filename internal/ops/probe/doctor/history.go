@@ -20,7 +20,7 @@ func (e *exam) checkHistory(s *server) time.Time {
 		}
 	}
 	if reach.Cut {
-		e.find(note, "disk", s, "room is short, so its history is shorter than autopurge.history says").
+		e.find(note, "disk", s, "low disk space: it retains less history than autopurge.history").
 			advise("Give it a larger disk, or take backups more often. History takes a fifth of the disk at most.")
 	}
 	return reach.From.UTC()

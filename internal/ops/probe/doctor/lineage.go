@@ -38,7 +38,8 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 
 func (e *exam) noteError(s *server, err error) {
 	if errors.Is(err, datadir.ErrDamagedLineage) {
-		e.find(failure, "lineage", s, "%s", plain(err)).advise("If the data is this ensemble's, remove that file. The server takes the lineage of its leader.")
+		e.find(failure, "lineage", s, "%s", plain(err)).advise("If the data belongs to this ensemble, " +
+			"remove that file. The server then adopts its leader's lineage (cluster ID).")
 	} else {
 		e.fileError(s, failure, "lineage", err)
 	}
@@ -122,11 +123,11 @@ func (s *server) wasReplaced() bool { return s.card() != nil && s.card().Replace
 // its own, or as many.
 func (e *exam) compareLineages(s *server, members []*server) {
 	if s.staysOut() {
-		e.find(failure, "lineage", s, "it stays out of its ensemble: %s", s.diag.Outside).advise(s.diag.Remedy)
+		e.find(failure, "lineage", s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: %s", s.diag.Outside).advise(s.diag.Remedy)
 		return
 	}
 	if s.rival != "" {
-		e.find(failure, "lineage", s, "a second ensemble serves beside it: %s", s.rival).advise(zab.RivalRemedy)
+		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).advise(zab.RivalRemedy)
 		return
 	}
 	own := s.card()
@@ -135,7 +136,7 @@ func (e *exam) compareLineages(s *server, members []*server) {
 	}
 	if s.wasReplaced() {
 		text, steps := own.ReplacedBy.Explain(*own, false)
-		e.find(failure, "lineage", s, "it will stay out of its ensemble: %s", text).advise(strings.Join(steps, " "))
+		e.find(failure, "lineage", s, "it will refuse to join its ensemble: %s", text).advise(strings.Join(steps, " "))
 		return
 	}
 	var apart []*server
@@ -153,6 +154,6 @@ func (e *exam) compareLineages(s *server, members []*server) {
 		return
 	}
 	other := apart[0]
-	e.find(failure, "lineage", s, "it cannot be in one ensemble with %s: %s", other.name, lineage.Conflict(*own, other.name, *other.card())).
+	e.find(failure, "lineage", s, "lineage (cluster ID) mismatch with %s: %s", other.name, lineage.Conflict(*own, other.name, *other.card())).
 		advise(lineage.Remedies(*own, other.name, *other.card(), len(apart) > alike))
 }

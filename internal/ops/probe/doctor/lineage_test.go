@@ -35,12 +35,12 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		must(t, err)
 		e.Start(1) // writes its zoo.cfg
 		e.Stop(1)
-		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble with .*zoo2.cfg: this server has data restored")
-		has(t, text, `\n\s+To go on with the data of .*zoo2.cfg`)
+		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch with .*zoo2.cfg: this server has data restored")
+		has(t, text, `\n\s+To keep the data of .*zoo2.cfg`)
 
 		e.Start()
 		e.Server(1).Log.Await(t, "stays out")
-		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble: this server has data restored")
+		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble .* mismatch: this server has data restored")
 
 		e.Stop(1)
 		must(t, os.WriteFile(filepath.Join(dir, "version-2", datadir.LineageFile), []byte("?"), 0o600))
@@ -75,10 +75,10 @@ func TestSeededMember(t *testing.T) {
 		defer state.Close()
 		_, err = backup.WriteSnapshot(t.Context(), state.Tree, state.Zxid+100, e.Server(1).DataDir, progress.Or(nil))
 		must(t, err)
-		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble .* does not describe")
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch .* does not describe")
 
 		seed(other.Server(1))
-		offline(t).finds(files(e), "error lineage .*zoo1.cfg: it cannot be in one ensemble", "error digests")
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch", "error digests")
 		seed(e.Server(2))
 		offline(t).finds(files(e))
 	})
@@ -143,8 +143,8 @@ func TestRecoveryThatWaits(t *testing.T) {
 		must(t, json.Unmarshal(text, &note))
 		must(t, datadir.WriteLineage(vfs.OS, files, note.Request([]int64{1, 2, 3}, nil)))
 		e.Start(1)
-		e.Server(1).Log.Await(t, "the recovery waits")
-		found := newClinic(t, "peers").finds(e.Addr(1), `error server .*: its recovery waits: the voters \[2 3\] may have newer data`)
+		e.Server(1).Log.Await(t, "recovery is blocked")
+		found := newClinic(t, "peers").finds(e.Addr(1), `error server .*: its recovery is blocked: the voters \[2 3\] may have newer data`)
 		has(t, found, `\n\s+Start them with this version`)
 	})
 }
@@ -184,8 +184,8 @@ func findsSecondEnsemble(t *testing.T, whitelist string) {
 	sides := map[int]string{leader: `\[1 2 3\]`, 3: `\[3\]`}
 	for sid, other := range map[int]int{leader: 3, 3: leader} {
 		e.Server(sid).Log.Await(t, "a second ensemble serves beside this one")
-		want := fmt.Sprintf("a second ensemble serves beside it: server %d leads the voters %s, and server %d the voters %s. "+
-			"Both sides have the writes up to zxid %s. Only the side of server %[1]d has the later writes of its clients",
+		want := fmt.Sprintf("a second ensemble serves beside it \\(split brain\\): server %d leads the voters %s, and server %d leads the voters %s. "+
+			"Both sides have the writes up to zxid %s. Later writes exist only on the side that accepted them",
 			other, sides[other], sid, sides[sid], shared)
 		has(t, newClinic(t, "peers").finds(e.Addr(sid), "error lineage "+e.Addr(sid)+": "+want), zab.RivalRemedy)
 	}

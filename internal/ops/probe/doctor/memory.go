@@ -42,9 +42,9 @@ func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 func (s *server) memoryVerdict() (level, effect string) {
 	switch {
 	case s.diag == nil || s.diag.Memory == nil:
-		return warning, "the server's log says whether growth is refused"
+		return warning, "see the server's log for whether writes are being rejected"
 	case len(s.diag.Memory.Refusing) > 0:
-		return failure, "growth is refused for " + strings.Join(s.diag.Memory.Refusing, ", ")
+		return failure, "rejecting requests that need more memory for " + strings.Join(s.diag.Memory.Refusing, ", ")
 	case s.role() == "follower" || s.role() == "observer":
 		return warning, "only the leader refuses writes"
 	}
@@ -70,14 +70,14 @@ func (e *exam) checkMemory(s *server) {
 	case level == failure || nearLimit:
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s%s",
 			mebibytes(used), 100*used/max(m.limit, 1), effect, s.mostGrown()).
-			advise("paddock top and the server's log name what has grown, which may be on another member. " +
-				"Delete what has leaked, or raise memory.dataLimit and the memory.")
+			advise("See paddock top and the server's log for what has grown, possibly on another member. " +
+				"Delete leaked data, or raise memory.dataLimit and the server's memory.")
 	case m.warnFrom > 0 && used >= m.warnFrom:
-		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, ZOO_HEAP_SIZE, memory.high "+
-			"or the pod's request, which refuse nothing%s", mebibytes(used), s.mostGrown()).
-			advise("Delete what has leaked, or set memory.dataLimit to what the data may take.")
+		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, "+
+			"ZOO_HEAP_SIZE, memory.high or the pod's request, none of which limits writes%s", mebibytes(used), s.mostGrown()).
+			advise("Delete leaked data, or set memory.dataLimit to enforce a limit.")
 	}
-	const advice = "Remove memory.dataLimit, so that it follows the memory, or give the server more memory."
+	const advice = "Remove memory.dataLimit, so that it is derived from the available memory, or give the server more memory."
 	switch {
 	case m.memory == 0:
 	case m.limit == 0:

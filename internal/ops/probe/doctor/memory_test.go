@@ -82,7 +82,7 @@ func TestMemoryFindingFollowsTheServer(t *testing.T) {
 		if write("/more", 200_000) == nil {
 			t.Fatal("a write beyond the limit is accepted")
 		}
-		newClinic(t).finds(files(e), `error memory .* 8\d% of memory.dataLimit: growth is refused for znodes`, follower, follower)
+		newClinic(t).finds(files(e), `error memory .* 8\d% of memory.dataLimit: rejecting requests that need more memory for znodes`, follower, follower)
 		must(t, c.Delete(t.Context(), "/old", -1))
 		must(t, write("/more", 200_000))
 		newClinic(t).finds(files(e))

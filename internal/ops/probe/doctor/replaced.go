@@ -50,10 +50,10 @@ func (e *exam) checkDigestStatus(s *server, st zab.DigestStatus) {
 		e.find(failure, "digests", s, "%s", st.Problem()).advise(digestcheck.AdviceGap + ".")
 	case st.Differs:
 		e.find(failure, "digests", s, "%s", st.Problem()).
-			advise("Start all voters: their majority decides. If that does not end it: " + adviceDigests)
+			advise("Start all voters, so that a quorum can determine the correct data. If the mismatch persists: " + adviceDigests)
 	case st.Copied:
-		e.find(note, "digests", s, "its tree once differed, and it has copied the leader's").
-			advise("It will stay out the next time. Find the cause, and then remove " + datadir.Version2 + "/" + datadir.DigestNote + " while it is stopped.")
+		e.find(note, "digests", s, "its tree once differed (digest mismatch), and it has resynced from the leader").
+			advise("After another mismatch it will refuse to serve. Find the cause, and then remove " + datadir.Version2 + "/" + datadir.DigestNote + " while it is stopped.")
 	}
 }
 
@@ -63,8 +63,8 @@ func (e *exam) agreesAgain(s *server) bool {
 	if s.diag == nil || s.diag.DigestStatus.Differs || s.diag.DigestStatus.Zxid <= 0 {
 		return false
 	}
-	e.find(note, "digests", s, "its tree differed from an earlier leader's, and is that of the present one").
-		advise("Look for the cause on the server that has copied the tree.")
+	e.find(note, "digests", s, "it had a digest mismatch with a previous leader, but matches the current one").
+		advise("Look for the cause on the server that had to resync.")
 	return true
 }
 
@@ -77,9 +77,9 @@ func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 	if !k.Committed {
 		return
 	}
-	level, how := warning, "The server's log has the command that brings it back, and so has paddock doctor with its zoo.cfg."
+	level, how := warning, "For the command that restores it, see the server's log, or run paddock doctor with its zoo.cfg."
 	if s.cfg != nil {
-		how = "To bring it back on all servers, run: " + k.Command()
+		how = "To restore it on all servers, run: " + k.Command()
 	}
 	if k.Why == storage.WhyDiffered {
 		how = "That data is probably incorrect or incomplete, so compare it first. " + how
@@ -88,7 +88,7 @@ func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 		level, k.Why = note, storage.WhyRestored
 	}
 	f := e.find(level, "logs", s, "at %s the server gave up its data up to zxid %s: %s", k.Time.Format(time.RFC3339), k.Zxid, k.Why)
-	f.advise("If that was not meant, act within a day of it. " + how)
+	f.advise("If that was unintended, act within a day, before the saved copy is deleted. " + how)
 }
 
 // restoreExplains reports whether a restore has replaced k. Only the server that took the backup in

@@ -40,7 +40,7 @@ func TestTreeThatDiffersAndReplacedData(t *testing.T) {
 
 		spoil("/stray", func() bool { h := odd.Local().Health(); return h.Serving && h.DigestStatus.Copied })
 		e.Leader()
-		newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has copied the leader's")
+		newClinic(t).finds(e.Addr(), gaveUp, "note digests .* it has resynced from the leader")
 
 		spoil("/again", func() bool { return odd.Local().Health().DigestStatus.Out() })
 		has(t, newClinic(t, "peers").finds(odd.Addr(), "error digests .* so it stays out", gaveUp), "move its version-2")
@@ -50,10 +50,10 @@ func TestTreeThatDiffersAndReplacedData(t *testing.T) {
 		has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
 
 		for note, want := range map[string]string{
-			`{"differs":true}`:                      "no quorum says",
-			`{"differs":true,"led":true}`:           "gave up the lead",
-			`{"differs":true,"excused":true}`:       "no quorum says",
-			`{"differs":true,"brought_along":true}`: "has brought along",
+			`{"differs":true}`:                      "no quorum has confirmed",
+			`{"differs":true,"led":true}`:           "stepped down as leader",
+			`{"differs":true,"excused":true}`:       "no quorum has confirmed",
+			`{"differs":true,"brought_along":true}`: "differed from the leader's on joining",
 		} {
 			write(t, filepath.Join(odd.DataDir, "version-2", ".paddock.digest"), note)
 			offline(t).finds(odd.ConfigFile(), "error digests .*"+want, gaveUp)
@@ -91,7 +91,7 @@ func TestMembersThatOutvotedTheirLeader(t *testing.T) {
 			servertest.Await(t, "agreement", func() bool { h := s.Local().Health(); return h.Serving && !h.DigestStatus.Differs })
 		}
 		e.Leader()
-		const sound = "note digests .* (it has copied the leader's|differed from an earlier leader's)"
+		const sound = "note digests .* (it has resynced from the leader|mismatch with a previous leader)"
 		newClinic(t).finds(e.Addr(), "warning logs .* gave up its data", sound, sound, sound)
 	})
 }

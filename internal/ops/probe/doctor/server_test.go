@@ -208,6 +208,6 @@ func TestWatchesOnChildrenCount(t *testing.T) {
 func TestSeveralSingleServers(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		a, b := servertest.Start(t, options()).Addr(), servertest.Start(t, options()).Addr()
-		newClinic(t).finds(a+","+b, "warning members "+b+": it runs alone, and so does "+a)
+		newClinic(t).finds(a+","+b, "warning members "+b+": it runs standalone, and so does "+a)
 	})
 }

@@ -31,18 +31,18 @@ func (e *exam) checkState(s *server) {
 		reason = "the server has no plain client port: use the flags for TLS"
 		e.unchecked(s, reason, "server")
 	case !s.up:
-		e.find(failure, "server", s, "the server does not answer: %v", s.failed["srvr"]).
-			advise("Start it, and read its log if it stops. If it runs, check the address, the firewall, maxClientCnxns and TLS.")
+		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).
+			advise("Start it, and read its log if it stops. If it is running, check the address, the firewall, maxClientCnxns and TLS.")
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
 	case hasRemedy && !s.staysOut(): // compareLineages names that cause
 		e.find(failure, "server", s, "%s", cause).advise(remedy + ".")
 	case s.role() == "" || s.Mode == "read-only":
-		e.find(failure, "server", s, "the server runs, but is not in sync with a leader").
-			advise("Start a majority of the voters, and correct the other findings. During an election, try again.")
+		e.find(failure, "server", s, "the server is running, but is not in sync with a leader").
+			advise("Start a quorum (majority) of the voters, and fix the other findings. If an election is in progress, try again.")
 	case s.notReady != "" && s.Mode != "": // a leader with leaderServes=no has no mode, and no fault
-		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this lasts, check its disk and its network.")
+		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this persists, check its disk and its network.")
 	}
 	if s.Mode == "" {
 		e.unchecked(s, reason, "memory", "watches", "connections", "library")

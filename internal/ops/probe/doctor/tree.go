@@ -35,7 +35,8 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	logsAll := !s.cfg.Ensemble.Observer || s.cfg.Ensemble.SyncEnabled
 	switch shows := max(rec.ContentZxid, t.Shows()); {
 	case differs != nil && s.cfg.DigestEnabled:
-		e.find(failure, "digests", s, "the tree differs from the digest in the files at zxid %v: a log or snapshot is foreign or altered",
+		e.find(failure, "digests", s, "digest mismatch in the data files at zxid %v: "+
+			"a transaction log is missing, or a log or snapshot was modified or came from another server",
 			differs[1]).advise(s.repairAdvice())
 	case !logsAll:
 	case s.Zxid.Counter() > 0 && s.Zxid > max(shows, rec.LastZxid): // the server was asked first
@@ -55,7 +56,7 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 // checkUnused reports the files that a start passes over.
 func (e *exam) checkUnused(s *server, rec storage.Recovered, loaded bool) {
 	for _, path := range rec.Ignored {
-		e.find(warning, "logs", s, "%s is foreign: no server gives a file this name", path).
+		e.find(warning, "logs", s, "%s is not a valid name for a log or snapshot", path).
 			advise("Move it out of the directory. paddock ignores it, but Apache's server may read it.")
 	}
 	for _, f := range rec.Skipped {

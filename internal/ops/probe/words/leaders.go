@@ -93,7 +93,7 @@ func (c Client) markRivals(ctx context.Context, all []Status, answers []Srvr) {
 		}
 		s := &all[leaders[i]]
 		s.State = NotReady
-		s.Reason = fmt.Sprintf("%s leads too, %s. Stop one side, and see paddock doctor", all[leaders[rival]].Addr, why)
+		s.Reason = fmt.Sprintf("split brain: %s is also a leader, %s. Stop one side, and run paddock doctor", all[leaders[rival]].Addr, why)
 	}
 }
 
@@ -107,7 +107,7 @@ func (c Client) markAlarms(ctx context.Context, all []Status, answers []Srvr) {
 		}
 		if rival := c.SecondEnsemble(ctx, s.Addr); rival != "" {
 			s.State = NotReady
-			s.Reason = "a second ensemble serves beside it: " + rival
+			s.Reason = "a second ensemble serves beside it (split brain): " + rival
 		}
 	})
 }

@@ -102,7 +102,7 @@ func TestStatus(t *testing.T) {
 	}{
 		{"ready", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Server: 1\n"}, Status{"a:1", Ready, "follower", "0x7", ""}},
 		{"hears a second ensemble", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Second ensemble: both\n"},
-			Status{"a:1", NotReady, "follower", "0x7", "a second ensemble serves beside it: both"}},
+			Status{"a:1", NotReady, "follower", "0x7", "a second ensemble serves beside it (split brain): both"}},
 		{"serves and is not ready", answers{"srvr": paddock, "redy": "not ready: slow\n"}, Status{"a:1", NotReady, "follower", "0x7", "slow"}},
 		{"version without redy", answers{"srvr": paddock, "redy": "", "lnge": ""}, Status{"a:1", Ready, "follower", "0x7", ""}},
 		{"hangs between the words", answers{"srvr": paddock, "redy": hangs}, Status{"a:1", NotReady, "follower", "0x7", "a:1: no answer within 1m0s"}},
