@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	adviceMembers = "Give all servers the same server.N lines, and restart them one at a time. " +
+	adviceMembers = "Resolve any lineage mismatch first. Give all servers the same server.N lines, and restart them one at a time. " +
 		"Add or remove only one voter in each round, or you risk a split brain."
 	adviceTwoLeaders = "If this persists, it is a split brain, and each side may have writes that the other lacks. " +
 		"Do not make their server.N lines equal yet. Back up both with paddock backup, determine which one the clients need, and stop the other."
