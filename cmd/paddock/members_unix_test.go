@@ -202,7 +202,7 @@ func (p *pods) recover(id int, want string, args ...string) {
 	p.t.Helper()
 	out, err := p.command(id, append([]string{"recover", "--timeout=1m"}, args...)...).CombinedOutput()
 	beginsWant := func(success string) bool { return strings.HasPrefix(want, success) }
-	succeeds := slices.ContainsFunc([]string{"recovered", "would", "The recovery", "This"}, beginsWant)
+	succeeds := slices.ContainsFunc([]string{"recovered", "would", "The recovery", "No recovery", "This"}, beginsWant)
 	if !strings.Contains(string(out), want) || (err == nil) != succeeds {
 		p.t.Fatalf("recover at server %d: %v: %s", id, err, out)
 	}
