@@ -40,7 +40,7 @@ func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epo
 
 // AdviceGap tells the operator what to do while Status.SuspectsGap.
 const AdviceGap = "Start all voters so that a healthy one can lead, or put the log back and restart this server. " +
-	"If a majority lacks the log, they serve without it after syncLimit. See docs/operate/ensembles.md#a-missing-transaction-log"
+	"Do not wipe any server. If a majority reports this same gap, they serve incomplete data after syncLimit. See docs/operate/ensembles.md#a-missing-transaction-log"
 
 // A claim is what speaks for a server's tree. A greater claim is a better one.
 type claim int

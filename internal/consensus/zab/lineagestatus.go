@@ -29,7 +29,7 @@ type LineageStatus struct {
 	MayHaveData      int64 // likewise: a voter that has not said what it has
 }
 
-// RivalRemedy says how to end a LineageStatus.Rival.
+// RivalRemedy says how to end a LineageStatus.Rival. The doctors of all versions match this exact text.
 const RivalRemedy = "Stop one side, save its data with paddock backup, and empty it."
 
 // Hides reports whether the server must not show its tree to read-only clients, since it may be

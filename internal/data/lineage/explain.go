@@ -61,7 +61,7 @@ func Remedies(own Card, otherName string, other Card, outvoted bool) string {
 // RemedySteps says how to end a conflict in favour of either history, the less harmful way first.
 // outvoted says that the other history is the one in service.
 func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps []string) {
-	theirs := fmt.Sprintf("To keep the data of %s, stop this server, move its version-2 directories away and start it again.", otherName)
+	theirs := fmt.Sprintf("To keep the data of %s, stop this server, move its version-2 directories away and start it again with the full server list.", otherName)
 	ours := fmt.Sprintf("To keep this server's data, stop %s and every server with the same data, "+
 		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
 	yields := own.spare()

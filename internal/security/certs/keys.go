@@ -43,7 +43,7 @@ func (st *stores) addKeys(c *contents, now time.Time) error {
 			}
 			st.own = append(st.own, own)
 			if err := checkDates(leaf, now); err != nil && !own.pinned {
-				outdated = append(outdated, fmt.Errorf("%s: %w: renew it, or add it to the trust store if the peers have it in theirs", k.name, err))
+				outdated = append(outdated, fmt.Errorf("%s: %w: renew it (or, if the peers trust this exact certificate, add it to this server's trust store too)", k.name, err))
 			}
 		}
 	}

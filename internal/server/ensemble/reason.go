@@ -100,7 +100,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
 		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
-		wait = "too few voters answer (no quorum). Start those servers, or restore network connectivity to their election ports. " +
+		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check the network and firewall for their election ports. " +
 			`Only if they are permanently lost, run "` + n.recoverCommand() + `"`
 	}
 	if wait != "" {

@@ -177,7 +177,7 @@ func (e *exam) checkPeers(s *server) {
 	errs := make([]error, len(ports))
 	words.InParallel(len(ports), func(i int) { errs[i] = e.probe(hostPort(ports[i].host, ports[i].number)) })
 	for i, err := range errs {
-		advice := "Start that server. If it is running, check its server.N line and the firewall, in both directions."
+		advice := "If that server is down, see its own findings and log, and start it. Otherwise check its server.N line and the firewall, in both directions."
 		if _, ok := errors.AsType[*net.DNSError](err); ok {
 			advice = "Correct the name, DNS or /etc/hosts."
 		}

@@ -67,8 +67,9 @@ func (e *exam) judgeRoom(s *server, dir string, free int64) {
 		level = failure
 	}
 	if want := spareRoom + 2*snapshot; free < want {
-		e.find(level, "disk", s, "low disk space: the disk of %s is nearly full, with %d MiB free of the %d MiB recommended", dir, free>>20, want>>20).
-			advise("Free up disk space, or set autopurge.purgeInterval. Do not delete logs by hand. A server stops when its disk is full.")
+		e.find(level, "disk", s, "low disk space: the disk of %s is nearly full, with %d MiB free (at least %d MiB recommended)", dir, free>>20, want>>20).
+			advise("Free up disk space, but do not delete transaction logs by hand. A server stops when its disk is full. " +
+				"To remove old files automatically, set autopurge.purgeInterval.")
 	}
 }
 
@@ -84,7 +85,7 @@ func (e *exam) checkFlush(s *server) {
 	}
 	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission):
-		e.unchecked(s, "run paddock doctor as the server's user to measure a flush; if you did, fix the directory's owner or mode: "+err.Error(), "disk")
+		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or run paddock doctor as the server's user: "+err.Error(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
 			advise("Free up disk space, remount the disk read-write, or replace it.")

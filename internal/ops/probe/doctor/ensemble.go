@@ -14,8 +14,10 @@ import (
 const (
 	adviceMembers = "Resolve any lineage mismatch first. Give all servers the same server.N lines, and restart them one at a time. " +
 		"Add or remove only one voter in each round, or you risk a split brain."
-	adviceTwoLeaders = "If this persists, it is a split brain, and each side may have writes that the other lacks. " +
-		"Do not make their server.N lines equal yet. Back up both with paddock backup, determine which one the clients need, and stop the other."
+	adviceSplitBrain = "Each side may have writes that the other lacks. Back up both with paddock backup, determine which one the clients need, " +
+		"and stop the other. Only then move the stopped side's version-2 directories away and correct the server.N lines. " +
+		"See docs/operate/ensembles.md#split-brain."
+	adviceTwoLeaders = "If this persists, it is a split brain. " + adviceSplitBrain
 	adviceDigests = "Copy the data directories, and compare them with paddock snapshot compare. " +
 		"Stop the server with the incorrect data, which may be the leader. Wipe and restart it only once a server with correct data is the leader."
 )
@@ -91,7 +93,7 @@ func (e *exam) compareSettings(s *server, earlier []*server) {
 	if id, known := s.id(); known {
 		if i := slices.IndexFunc(earlier, hasID(id)); i >= 0 {
 			e.find(failure, "myid", s, "duplicate myid: it has the same id as %s (%d)", earlier[i].name, id).
-				advise("Give each server its own myid, unless these are two names of one server.")
+				advise("Set each server's myid to the N of its own server.N line. Ignore this if you named one server twice.")
 		}
 	}
 	own, known := s.maxBuffer()

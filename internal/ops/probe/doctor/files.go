@@ -30,7 +30,7 @@ type stored struct {
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
-		return "First check that the healthy voters form a quorum without this one. " +
+		return "First check with paddock status that the other voters have a leader and are ready without this one. " +
 			"Then stop this server, move its version-2 directories away and start it again to resync from the leader."
 	}
 	return "If the server is still running, save its data with paddock cli export. " +

@@ -211,10 +211,10 @@ func TestTreeLeavesMemoryForTheServer(t *testing.T) {
 
 func TestOnlyAMinorityIsAdvisedToDropItsData(t *testing.T) {
 	for lines, want := range map[string]string{
-		three: "form a quorum without this one",
+		three: "are ready without this one",
 		"server.1=zk1:2888:3888 standaloneEnabled=false":                  "restore a backup",
 		"server.1=zk1:2888:3888 server.2=zk2:2888:3888":                   "restore a backup",
-		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "form a quorum without this one",
+		"server.1=zk1:2888:3888:observer peerType=observer" + twoAndThree: "are ready without this one",
 	} {
 		dir, c := apachesData(t, "ensemble-5/server1")
 		c.Skip = append(c.Skip, "config")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"strings"
 
-	"paddock/internal/consensus/zab"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
@@ -127,7 +126,7 @@ func (e *exam) compareLineages(s *server, members []*server) {
 		return
 	}
 	if s.rival != "" {
-		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).advise(zab.RivalRemedy)
+		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).advise(adviceSplitBrain)
 		return
 	}
 	own := s.card()

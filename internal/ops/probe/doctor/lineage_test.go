@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/consensus/zab"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
@@ -187,7 +186,7 @@ func findsSecondEnsemble(t *testing.T, whitelist string) {
 		want := fmt.Sprintf("a second ensemble serves beside it \\(split brain\\): server %d leads the voters %s, and server %d leads the voters %s. "+
 			"Both sides have the writes up to zxid %s. Later writes exist only on the side that accepted them",
 			other, sides[other], sid, sides[sid], shared)
-		has(t, newClinic(t, "peers").finds(e.Addr(sid), "error lineage "+e.Addr(sid)+": "+want), zab.RivalRemedy)
+		has(t, newClinic(t, "peers").finds(e.Addr(sid), "error lineage "+e.Addr(sid)+": "+want), "Back up both .* and stop the other")
 	}
 
 	e.Stop(3)

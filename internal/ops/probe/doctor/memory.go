@@ -46,7 +46,7 @@ func (s *server) memoryVerdict() (level, effect string) {
 	case len(s.diag.Memory.Refusing) > 0:
 		return failure, "rejecting requests that need more memory for " + strings.Join(s.diag.Memory.Refusing, ", ")
 	case s.role() == "follower" || s.role() == "observer":
-		return warning, "only the leader refuses writes"
+		return warning, "the leader's limit decides whether writes are rejected"
 	}
 	return warning, "no request is being refused"
 }

@@ -33,7 +33,7 @@ func TestMemory(t *testing.T) {
 			{"165M", nil},
 			{"100M", []string{smaller}},
 			{"1300K", []string{`warning memory .* 1.[01] MiB, 8\d% of memory.dataLimit`, smaller}},
-			{"1100K", []string{`warning memory .* \d+% of memory.dataLimit: only the leader refuses writes`, smaller}},
+			{"1100K", []string{`warning memory .* \d+% of memory.dataLimit: the leader's limit decides whether writes are rejected`, smaller}},
 			{"250M", []string{`warning memory .* does not fit into the server's 256.0 MiB`}},
 			{"0", []string{`note memory .* is off`}},
 		} {
@@ -75,7 +75,7 @@ func TestMemoryFindingFollowsTheServer(t *testing.T) {
 			time.Sleep(2 * time.Second) // until all members have it
 			return err
 		}
-		const follower = `warning memory .* only the leader refuses writes`
+		const follower = `warning memory .* the leader's limit decides whether writes are rejected`
 		must(t, write("/old", 400_000))
 		must(t, write("/new", 450_000))
 		newClinic(t).finds(files(e), follower, follower, `warning memory .* no request is being refused`)

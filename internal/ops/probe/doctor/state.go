@@ -40,7 +40,7 @@ func (e *exam) checkState(s *server) {
 		e.find(failure, "server", s, "%s", cause).advise(remedy + ".")
 	case s.role() == "" || s.Mode == "read-only":
 		e.find(failure, "server", s, "the server is running, but is not in sync with a leader").
-			advise("Start a quorum (majority) of the voters, and fix the other findings. If an election is in progress, try again.")
+			advise("Fix the other findings, and check that a quorum (majority) of the voters is running. If an election is in progress, try again.")
 	case s.notReady != "" && s.Mode != "": // a leader with leaderServes=no has no mode, and no fault
 		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this persists, check its disk and its network.")
 	}
