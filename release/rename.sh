@@ -42,6 +42,7 @@ edit() {
 }
 
 rename_module() {
+	# This matches paddock/ at the start of a word or after a variadic "...", but not inside a longer path.
 	# The chart's annotation keys look like import paths, but running pods carry them.
 	edit '(?:(?<![\w/.-])|(?<=\.\.\.))paddock/' '$address/' . ':!deploy' ':!CHANGELOG.md' ':!docs/internals/releasing.md'
 	edit '(?<=\s)paddock(?=\s)' '$address' '*go.mod'
@@ -60,6 +61,9 @@ rename_image() {
 }
 
 update_manual() {
+	edit '^The first build takes a few minutes\. \KIf you installed a package' \
+		'If you installed a [package](https://$address/releases) or ran `go install $address/cmd/paddock\@latest`' README.md
+	edit '\[安装包\]\(\K[^)]*' 'https://$address/releases' docs/zh-CN.md
 	edit 'There are no public downloads yet.*' 'Download packages from the [releases page](https://$address/releases).' docs/install.md
 	edit 'Substitute your repository.s URL:' 'Run `CGO_ENABLED=0 go install $address/cmd/paddock\@latest`, or build from a clone:' docs/install.md
 	edit '^git clone \K.*' 'https://$address.git paddock' docs/install.md
@@ -72,9 +76,10 @@ update_manual() {
 	edit ' Push\s\[the image\].*then install:' ' To install it:' docs/operate/kubernetes.md
 	edit ' --set image\.registry=registry\.example' '' docs/operate/kubernetes.md
 	edit 'Set your image\sin `statefulset\.yaml` and run' 'Run' docs/operate/kubernetes.md
-	edit 'image\.registry=\Kregistry\.example' '' docs/start/migration-helm.md
+	edit 'image\.registry=\Kregistry\.example(.*)image\.tag=\S+' '""$1image.tag=""' docs/start/migration-helm.md
 	edit 'file://\.\./paddock' '$charts' docs/start/migration-helm.md
 	edit '^helm \w+ \w+ \Kdeploy/helm' '$charts' docs
+	# Append to the first section.
 	edit '\A(?s:.*?^## .*?)\K(?=\n## )' \
 		'- **The Go module is now `$address`.** Change imports such as `paddock/zk` to `$address/zk`, and remove the `replace` directive.
 - The chart and the manifests now pull `$image` by default.\n' CHANGELOG.md
@@ -87,7 +92,7 @@ check_names
 module=$(sed -n 's/^module //p' go.mod)
 if [ "$module" != paddock ]; then
 	current="$module $(sed -n 's/^  image: //p' $chart/Chart.yaml)"
-	[ "$current" = "$address $image" ] || fail "the checkout is already renamed to $current: revert that change first"
+	[ "$current" = "$address $image" ] || fail "the checkout is already renamed to $current: revert that first, with git restore . or git revert"
 	echo "The checkout already has these names."
 	exit
 fi
