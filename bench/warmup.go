@@ -73,7 +73,8 @@ func rehearse(s *system, scenarios []scenario, d, perServer time.Duration) error
 		return s.kind&sc.kinds == 0 || sc.kinds&needsRehearsal == 0
 	})
 	err := runEach(s, scenarios, d/2)
-	if err != nil || meter.CompilerCPU(s.pids()...) == 0 {
+	isJVM := meter.CompilerCPU(s.pids()...) > 0
+	if err != nil || !isJVM || len(scenarios) == 0 {
 		return err
 	}
 	deadline := clock() + perServer*time.Duration(len(s.servers))

@@ -31,7 +31,7 @@ var (
 	endOfWho     = regexp.MustCompile(`[\s,]|$`)
 	endOfSubject = regexp.MustCompile(`\s|,[a-z]+=|$`)
 
-	// Any other separator becomes part of the path or name, where it is legal.
+	// A separator other than a space or a comma becomes part of the path or name, where it is legal.
 	strayFigure = regexp.MustCompile(`;$|\W(` + strings.Join(figureNames, "|") + `)=`)
 )
 

@@ -62,7 +62,7 @@ type Read struct {
 	Size  int64 // of the reply's record, roughly
 	Build Builder
 
-	// Shared, if not nil, is a read-only buffer field that precedes what Build appends. Size includes it.
+	// Shared, if not nil, is a read-only value that goes, with its length, before what Build appends. Size includes it.
 	Shared []byte
 
 	Traffic meter.Traffic // the caller flushes it

@@ -59,7 +59,8 @@ func (q *Queue) Init(budget *Budget, limit int, onOverflow func()) {
 	q.budget, q.limit, q.onOverflow, q.taken.L = budget, limit, onOverflow, &q.mu
 }
 
-// tail returns the buffer that takes new frames. q.mu is held.
+// tail returns the buffer that takes new frames. q.mu is held. It is never a slot's reply, which may be shared:
+// a slot stays in q.slots until its reply is taken.
 func (q *Queue) tail() *Buffer {
 	b := &q.ready
 	if n := len(q.slots); n > 0 {
@@ -218,9 +219,11 @@ func (q *Queue) Blocks(bytes int) {
 
 // Put gives back the buffer from Take. It reports whether the caller must Take again.
 func (q *Queue) Put(b *Buffer) (more bool) {
-	if cap(b.Bytes) > Small && !b.shared {
+	switch {
+	case b.shared: // not ours to reuse
+	case cap(b.Bytes) > Small:
 		q.budget.recycle(b)
-	} else if !b.filled {
+	case !b.filled:
 		b.Bytes = b.Bytes[:0]
 		buffers.Put(b)
 	}

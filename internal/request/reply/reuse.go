@@ -9,6 +9,9 @@ import "weak"
 // read the same long list.
 func (b *Budget) NewFrame(recordLen int) []byte {
 	size := HeaderLen + recordLen
+	if size+size/8 <= Small { // no recycled buffer fits, so leave them for other replies
+		return make([]byte, HeaderLen, size)
+	}
 	ref, _ := b.written.Get().(weak.Pointer[Buffer])
 	old := ref.Value()
 	// The budget counts a frame's length, so its capacity must not be much larger.

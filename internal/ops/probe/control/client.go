@@ -195,6 +195,7 @@ func (a Admin) do(req *http.Request, command string, answer any) error {
 	case err != nil:
 		return err
 	case command == plainText && res.StatusCode == http.StatusOK:
+		return nil
 	case command == plainText:
 		return &Refusal{Status: res.StatusCode, Text: strings.TrimSpace(string(body))}
 	case foreign && res.StatusCode == http.StatusForbidden:

@@ -18,7 +18,7 @@ import (
 // snapshotTimeout allows for a large tree on a slow disk.
 const snapshotTimeout = 10 * time.Minute
 
-// SetLogLevel changes the log level of all servers until they restart. It needs AsOwner.
+// SetLogLevel changes the log level of all servers until they restart.
 func (a Admin) SetLogLevel(ctx context.Context, level slog.Level) ([]Settings, error) {
 	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error {
 		_, err := a.proofPlace(ctx, u) // unlike Stats, this identifies paddock even without a quorum
@@ -32,6 +32,9 @@ func (a Admin) SetLogLevel(ctx context.Context, level slog.Level) ([]Settings, e
 		}
 		req.Header.Set("Authorization", a.Authorization)
 		s.Settings = []config.Setting{{Key: "log.level", Value: level.String(), Origin: "PUT /loglevel"}}
+		if !a.AsOwner {
+			return a.do(req, plainText, nil)
+		}
 		return a.doAsOwner(u, req, plainText, nil)
 	})
 }
