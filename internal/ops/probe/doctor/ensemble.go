@@ -18,7 +18,7 @@ const (
 		"and stop the other. Only then move the stopped side's version-2 directories away and correct the server.N lines. " +
 		"See docs/operate/ensembles.md#split-brain."
 	adviceTwoLeaders = "If this persists, it is a split brain. " + adviceSplitBrain
-	adviceDigests = "Copy the data directories, and compare them with paddock snapshot compare. " +
+	adviceDigests    = "Copy the data directories, and compare them with paddock snapshot compare. " +
 		"Stop the server with the incorrect data, which may be the leader. Wipe and restart it only once a server with correct data is the leader."
 )
 
