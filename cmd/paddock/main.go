@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -162,5 +163,15 @@ func asksForVersion(args []string) bool {
 
 // version returns the program's version line.
 func version() string {
-	return fmt.Sprintf("paddock %s (revision %.12s), speaks ZooKeeper 3.9", buildinfo.Version, cmp.Or(admin.BuildSetting("vcs.revision"), "unknown"))
+	return fmt.Sprintf("paddock %s (revision %.12s), speaks ZooKeeper 3.9", buildinfo.Version, revision())
+}
+
+// revision returns the commit or tag of this build. go install records only the module's version,
+// which is either a tag or a pseudo-version that ends with the commit.
+func revision() string {
+	installed := "unknown"
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Sum != "" {
+		installed = info.Main.Version[strings.LastIndex(info.Main.Version, "-")+1:]
+	}
+	return cmp.Or(admin.BuildSetting("vcs.revision"), installed)
 }

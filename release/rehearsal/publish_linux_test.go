@@ -102,7 +102,7 @@ const newGoUser = `
 func (r release) testGoInstall(t *testing.T) {
 	dir := t.TempDir()
 	sh(t, dir, newGoUser+`go install "$ADDRESS/cmd/paddock@v$VERSION"`)
-	contains(t, sh(t, dir, "./paddock version"), "paddock "+r.version+" ")
+	contains(t, sh(t, dir, "./paddock version"), "paddock "+r.version+" (revision v"+r.version+")")
 	out := sh(t, "../..", `PADDOCK_INSTALLED=$1 go test -vet=off -count=1 -v -run '^TestQuickStart$' ./internal/test/manual`, dir)
 	contains(t, out, "--- PASS: TestQuickStart ")
 }
