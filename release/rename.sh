@@ -71,6 +71,7 @@ update_manual() {
 		'To use the [Go client](develop/clients.md#the-go-client) in your module, run `go get $address/zk\@latest`.' docs/install.md
 	edit '\[load it\]\(operate/docker\.md\) and ' '' docs/install.md
 	edit '^Point a `replace` directive.*' 'Add the client with `go get $address/zk\@latest`, or point a `replace` directive at a clone:' docs/develop/clients.md
+	edit '^Set up the module next to' 'Run `go get $address/zktest\@latest` in your module, or set up a module next to' docs/develop/zktest.md
 	edit '^The image is not published.*then start' 'Start' docs/operate/docker.md
 	edit '^go run -C release .*\ndocker load .*\n' '' docs/operate/docker.md
 	edit ' Push\s\[the image\].*then install:' ' To install it:' docs/operate/kubernetes.md
