@@ -40,7 +40,8 @@ func TestMutants(t *testing.T) {
 			t.Run(m.name, m.catch)
 		}
 	default:
-		cmd := exec.Command("go", "test", "-overlay", writeOverlay(t), "-vet=off", "-count=1", "-v", "-run", flag.Lookup("test.run").Value.String())
+		cmd := exec.Command("go", "test", "-overlay", writeOverlay(t), "-vet=off", "-count=1", "-v",
+			"-run", flag.Lookup("test.run").Value.String(), "-timeout", flag.Lookup("test.timeout").Value.String())
 		cmd.Env = append(os.Environ(), mutantsVar+"=built")
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 		if err := cmd.Run(); err != nil {
