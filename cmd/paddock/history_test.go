@@ -31,7 +31,7 @@ func wantPast(t *testing.T, from, command string, status int, lines ...string) {
 func deleteConfig(t *testing.T, s *servertest.Server) {
 	c, err := zk.Connect(t.Context(), s.Addr())
 	must(t, err)
-	defer c.Detach()
+	t.Cleanup(func() { c.Detach() }) // if the session ended earlier, that would add a transaction
 	open := []zk.ACL{{Perms: proto.PermAll, Scheme: "world", ID: "anyone"}}
 	_, err = c.Multi(t.Context(), zk.CreateOp("/config", nil, open, 0), zk.CreateOp("/config/db", []byte("one"), open, 0))
 	must(t, err)
