@@ -19,7 +19,8 @@ type Stats struct {
 	LastZxid proto.Zxid // likewise
 	LastSent time.Duration
 
-	LastLatency, MinLatency, MaxLatency, TotalLatency time.Duration
+	LastLatency, MinLatency, MaxLatency time.Duration
+	TotalLatency                        float64 // in ns; a Duration would overflow within months on a busy server
 
 	Sizes Sizes
 }
@@ -49,7 +50,7 @@ func (s *Stats) count(h *Header) {
 	if h.Zxid > 0 {
 		s.LastZxid = h.Zxid
 	}
-	s.Add(&Stats{Sent: 1, Replies: 1, MinLatency: took, MaxLatency: took, TotalLatency: took})
+	s.Add(&Stats{Sent: 1, Replies: 1, MinLatency: took, MaxLatency: took, TotalLatency: float64(took)})
 }
 
 // Add adds the counts, latencies and sizes of o to s.

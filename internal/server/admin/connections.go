@@ -27,7 +27,7 @@ func latencyOf(s pipeline.ConnStats) latency {
 		return latency{}
 	}
 	return latency{Min: s.MinLatency.Milliseconds(), Max: (s.MaxLatency + time.Millisecond - 1).Milliseconds(),
-		Avg: float64(s.TotalLatency) / float64(s.Replies) / float64(time.Millisecond)}
+		Avg: s.TotalLatency / float64(s.Replies) / float64(time.Millisecond)}
 }
 
 // connection is one line of cons. stat shows the first half of the line.

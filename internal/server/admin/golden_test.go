@@ -39,10 +39,10 @@ var (
 	}
 	second = connection{Peer: "/127.0.0.1:42480", Since: time.UnixMilli(1795229911977), Session: 0x1000018e72e0001, TimeoutMs: 20000,
 		Expires: expires("02:58:59"), Answered: ms(1633812),
-		Stats: pipeline.ConnStats{Received: 4, Stats: reply.Stats{Sent: 4, LastOp: proto.OpGetData, LastXid: 3, LastZxid: 0x132, MaxLatency: ms(8), TotalLatency: ms(10), Replies: 4}}}
+		Stats: pipeline.ConnStats{Received: 4, Stats: reply.Stats{Sent: 4, LastOp: proto.OpGetData, LastXid: 3, LastZxid: 0x132, MaxLatency: ms(8), TotalLatency: float64(ms(10)), Replies: 4}}}
 	first = connection{Peer: "/127.0.0.1:42474", Since: time.UnixMilli(1795229911924), Session: 0x1000018e72e0000, TimeoutMs: 30000,
 		Expires: expires("02:59:09"), Answered: ms(1633810),
-		Stats: pipeline.ConnStats{Received: 307, Stats: reply.Stats{Sent: 307, LastOp: proto.OpExists, LastXid: 0x132, LastZxid: 0x132, LastLatency: ms(3), MaxLatency: ms(28), TotalLatency: ms(500), Replies: 307}}}
+		Stats: pipeline.ConnStats{Received: 307, Stats: reply.Stats{Sent: 307, LastOp: proto.OpExists, LastXid: 0x132, LastZxid: 0x132, LastLatency: ms(3), MaxLatency: ms(28), TotalLatency: float64(ms(500)), Replies: 307}}}
 	silent = connection{Peer: "/127.0.0.1:42492", Expires: expires("02:58:49")}
 )
 
@@ -116,7 +116,7 @@ func TestAddressAsJava(t *testing.T) {
 
 // An average must lie between the smallest and the largest, or checks alert.
 func TestLatencyIsOrdered(t *testing.T) {
-	l := latencyOf(pipeline.ConnStats{Stats: reply.Stats{Replies: 4, MinLatency: 300 * time.Microsecond, MaxLatency: 700 * time.Microsecond, TotalLatency: 2 * time.Millisecond}})
+	l := latencyOf(pipeline.ConnStats{Stats: reply.Stats{Replies: 4, MinLatency: 300 * time.Microsecond, MaxLatency: 700 * time.Microsecond, TotalLatency: float64(2 * time.Millisecond)}})
 	if want := (latency{Min: 0, Max: 1, Avg: 0.5}); l != want {
 		t.Errorf("latency %+v, want %+v", l, want)
 	}
