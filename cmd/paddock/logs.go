@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"paddock/internal/config"
@@ -28,13 +30,14 @@ type serverLogs struct {
 	level *slog.LevelVar
 	audit *audit.Log // nil if it is off
 
-	cfg    config.Logs
-	stderr *logging.Writer
-	files  []*logging.Writer
+	cfg      config.Logs
+	dataDirs []string
+	stderr   *logging.Writer
+	files    []*logging.Writer
 }
 
-func openLogs(cfg config.Logs, stderr *logging.Writer) (o *serverLogs, err error) {
-	o = &serverLogs{level: new(slog.LevelVar), cfg: cfg, stderr: stderr}
+func openLogs(cfg config.Logs, stderr *logging.Writer, dataDirs ...string) (o *serverLogs, err error) {
+	o = &serverLogs{level: new(slog.LevelVar), cfg: cfg, stderr: stderr, dataDirs: dataDirs}
 	o.level.Set(cfg.Level)
 	stderr.SetFormat(cfg.Format)
 	w := stderr
@@ -63,6 +66,11 @@ func (o *serverLogs) openFile(r logging.Rotation, format logging.Format, other *
 	if err != nil {
 		return nil, err
 	}
+	// A missing data directory is probably being moved. Recreating it would block the symlink that replaces it.
+	file.CreateDir = !slices.ContainsFunc(o.dataDirs, func(dir string) bool {
+		rel, err := filepath.Rel(vfs.Abs(dir), vfs.Abs(r.Path))
+		return err == nil && filepath.IsLocal(rel)
+	})
 	w := logging.NewWriter(file)
 	w.SetFormat(format)
 	o.files = append(o.files, w)

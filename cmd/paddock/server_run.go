@@ -86,7 +86,7 @@ func (p *serverProcess) load(cmd *cobra.Command, src config.Source) (context.Con
 	if invalid != nil && cmd.Context().Err() != nil { // SIGTERM has ended the wait for a name
 		return nil, errStopped
 	}
-	logs, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logging.Writer))
+	logs, err := openLogs(cfg.Logs, cmd.ErrOrStderr().(*logging.Writer), cfg.DataDir, cfg.DataLogDir)
 	if err != nil {
 		return nil, &exitError{server.ExitStatus(err), err}
 	}

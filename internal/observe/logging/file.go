@@ -25,6 +25,8 @@ type Rotation struct {
 // before it.
 type File struct {
 	Rotation
+	CreateDir bool // each Write recreates a missing directory
+
 	warn    func(error)
 	failing bool
 }
@@ -33,6 +35,7 @@ type File struct {
 // writing or rotating begins to fail.
 func NewFile(r Rotation, warn func(error)) (*File, error) {
 	f := NewLazyFile(r, warn)
+	f.CreateDir = true
 	if info, err := os.Stat(r.Path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		return f, nil // to open it would wait for its reader
 	}
@@ -40,7 +43,7 @@ func NewFile(r Rotation, warn func(error)) (*File, error) {
 	return f, err
 }
 
-// NewLazyFile is like NewFile, but creates nothing before the first Write.
+// NewLazyFile is like NewFile, but creates no directory, and no file before the first Write.
 func NewLazyFile(r Rotation, warn func(error)) *File { return &File{Rotation: r, warn: warn} }
 
 // Write appends the lines in p, and rotates between two lines when the file is full. If it
@@ -88,8 +91,10 @@ func (f *File) fitting(p []byte) []byte {
 }
 
 func (f *File) append(p []byte) (int, error) {
-	if err := userdir.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
-		return 0, err
+	if f.CreateDir {
+		if err := userdir.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
+			return 0, err
+		}
 	}
 	file, err := userdir.OpenFile(f.Path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 	if err != nil {
