@@ -102,6 +102,39 @@ func TestMemberWithMissingLogWaitsForAHealthyOne(t *testing.T) {
 	}
 }
 
+func TestDamagedMajorityWaitsForAHealthyVoterThatIsBehind(t *testing.T) {
+	for _, roles := range []string{"ppp", "ppppp"} {
+		for _, wayOut := range []string{"put the log back", "digest.enforce=false"} {
+			runInBubble(t, roles+"/"+wayOut, func(t *testing.T) {
+				c := withThreeLogs(t, roles, "4lw.commands.whitelist=*")
+				damaged := []int{2, 3, 4, 5}[:len(roles)-1]
+				c.runAndWrite("/d", damaged...)
+				log := c.logs(3)[1]
+				saved, err := os.ReadFile(log)
+				c.must(err)
+				c.loseMiddleLog(damaged...)
+				c.Start()
+				c.wantNoLeader(1, 2, 3)
+				c.gives(1, "missing an earlier transaction log", wayOut)
+				c.gives(2, gapWarning, wayOut)
+
+				if wayOut == "digest.enforce=false" {
+					c.restartWith(3, wayOut)
+					time.Sleep(time.Minute)
+					c.create(c.connect(3), "/next")
+					c.has(2, "/a", "/c", "/d", "/next")
+					return
+				}
+				c.Stop(3)
+				c.must(os.WriteFile(log, saved, 0o644))
+				c.Start(3)
+				c.wantRepaired()
+				c.has(1, "/d")
+			})
+		}
+	}
+}
+
 func TestMissingLogBeforeAFailedRequest(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := newClusterWithFiles(t, "ppp", "")

@@ -33,6 +33,7 @@ type Options struct {
 // Remote is what a Check remembers about another voter.
 type Remote struct {
 	status  Status
+	heard   bool
 	heardAt time.Duration
 
 	behind, empty bool // see Check.HeardOlderData
@@ -146,7 +147,7 @@ func (c *Check) SavedTree() {
 // Heard records the status that came with the vote of another voter. looking says that the voter
 // has no leader.
 func (c *Check) Heard(now time.Duration, voter int64, s Status, looking bool) {
-	*c.opt.Remote(voter) = Remote{status: s, heardAt: now}
+	*c.opt.Remote(voter) = Remote{status: s, heard: true, heardAt: now}
 	if s.Differs {
 		c.busyUntil = now + c.opt.Patience
 	}

@@ -104,6 +104,14 @@ func (c *Check) decideCandidacy(in Situation) (_ Action, wake time.Duration) {
 	if c.MayLead() || !in.Members.IsVoter(c.opt.Self) || !isNeeded {
 		return Wait, Never
 	}
+	// A healthy voter either can win the election, or is merely behind. If it followed this server instead,
+	// it would give up the only complete tree.
+	healthy := func(sid int64) bool {
+		return t.status(sid).claim() == sound && c.opt.Remote(sid).heard && !c.opt.Remote(sid).empty
+	}
+	if c.status.SuspectsGap() && slices.ContainsFunc(in.Members.Voters(), healthy) {
+		return Wait, Never
+	}
 	// The servers that have deposed a leader elect the next one at once. Any other server leaves the
 	// better candidates time to win, and stands only if it is needed, as when it has the latest transactions.
 	differed := func(sid int64) bool { return t.status(sid).Differs && t.status(sid).Epoch == c.status.Epoch }

@@ -38,9 +38,10 @@ func (s Status) WithGapBefore(z proto.Zxid) Status {
 // SuspectsGap reports whether s comes from WithGapBefore. The first comparison with a leader ends that, by setting Epoch.
 func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 && s.Zxid > 0 }
 
-// AdviceGap tells the operator what to do while Status.SuspectsGap.
-const AdviceGap = "Start all voters so that a healthy one can lead, or put the log back and restart this server. " +
-	"Do not wipe any server. If a majority reports this same gap, they serve incomplete data after syncLimit. See docs/operate/ensembles.md#a-missing-transaction-log"
+// AdviceGap tells the operator what to do while Status.SuspectsGap is true for this server or for a voter that it needs.
+const AdviceGap = "Start all voters, and do not wipe any. A healthy voter can lead only if it has the latest writes. " +
+	"Otherwise, put the log back on a server that lacks it and restart that server, or accept the loss by restarting it with digest.enforce=false. " +
+	"If no healthy voter appears within syncLimit, a majority with this gap serves incomplete data. See docs/operate/ensembles.md#a-missing-transaction-log"
 
 // A claim is what speaks for a server's tree. A greater claim is a better one.
 type claim int

@@ -86,6 +86,12 @@ func (d *digestCheck) mayInherit(sid int64) bool {
 	return !d.p.remote(sid).digest.Status().InDoubt() || !d.limitsCandidates()
 }
 
+// voterLacksLog reports whether another voter has reported a missing log.
+func (d *digestCheck) voterLacksLog() bool {
+	lacksLog := func(sid int64) bool { return sid != d.p.sid && d.p.remote(sid).digest.Status().SuspectsGap() }
+	return slices.ContainsFunc(d.p.election.voters, lacksLog)
+}
+
 // extra returns the status for Extra.
 func (d *digestCheck) extra() *DigestStatus {
 	if d.Status() == (DigestStatus{}) {

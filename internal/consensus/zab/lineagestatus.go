@@ -20,6 +20,7 @@ type LineageStatus struct {
 	MembersWait    string     // why it has no leader, if its managed members are the reason
 	RecoveryWaits  string     // why the recovery that it takes part in has not begun
 	Rival          string     // describes a second ensemble that serves the same history beside its own
+	VoterLacksLog  bool       // it has no leader, and another voter is not a candidate because it lacks a log
 
 	// With managed members, the servers that stand in the way of a change; 0: none.
 	Fixed            int64 // of a reconfig: a voter with a fixed list
@@ -50,6 +51,7 @@ func (p *Peer) reportLineageStatus() {
 	p.managed.describe(&s)
 	if p.role == proto.Looking {
 		s.Last = p.last
+		s.VoterLacksLog = p.digest.voterLacksLog()
 	}
 	s.Outside, s.Remedy = p.descent.reportConflict()
 	if s != p.lineageStatus {

@@ -102,6 +102,8 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
 		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check the network and firewall for their election ports. " +
 			`Only if they are permanently lost, run "` + n.recoverCommand() + `"`
+	case guards.VoterLacksLog:
+		wait = "the voters that have the latest writes are missing an earlier transaction log. " + digestcheck.AdviceGap
 	}
 	if wait != "" {
 		cause, remedy, _ := strings.Cut(wait, ". ")

@@ -68,13 +68,13 @@ func (r *run) splitTrees(broughtAlong bool) {
 // The names of the trees in loseLogs.
 const completeTree, incompleteTree = 'c', 'i'
 
-// loseLogs stops all members while they serve, once. A minority of the voters then starts as after the loss of a log.
+// loseLogs stops all members while they serve, once. Some voters, but never all, then start as after the loss of a log.
 func (r *run) loseLogs() {
 	if !r.maySplit() {
 		return
 	}
 	r.split = &split{broughtAlong: true, lostLogs: true}
-	damaged := r.rng.Perm(r.set.voters)[:1+r.rng.Intn(r.set.voters/2)]
+	damaged := r.rng.Perm(r.set.voters)[:1+r.rng.Intn(r.set.voters-1)]
 	r.crashAll()
 	for _, s := range r.servers {
 		if !slices.Contains(damaged, s.index) {
@@ -85,8 +85,25 @@ func (r *run) loseLogs() {
 		s.disk.nameTree(incompleteTree)
 		s.disk.digestStatus = s.disk.digestStatus.WithGapBefore(s.disk.last())
 	}
+	var outage time.Duration
+	if len(damaged) > r.set.voters/2 { // they wait for an operator if every healthy voter is behind
+		outage = 3 * time.Duration(r.set.options.SyncLimit) * r.set.tick
+		r.after(outage, r.putLogsBack)
+	}
 	if r.set.healthy {
-		r.awaitOneTree(r.now + r.set.splitBound())
+		r.awaitOneTree(r.now + outage + r.set.splitBound())
+	}
+}
+
+// putLogsBack restarts the members that still wait because of a lost log, with complete files.
+func (r *run) putLogsBack() {
+	for _, s := range r.servers {
+		if s.disk.digestStatus.SuspectsGap() && r.leader() == nil {
+			r.trace("log-back", s.id)
+			r.downFor(s, 0)
+			s.disk.nameTree(completeTree)
+			s.disk.digestStatus = zab.DigestStatus{}
+		}
 	}
 }
 
@@ -112,13 +129,13 @@ func (r *run) awaitOneTree(deadline time.Duration) {
 	}
 }
 
-// nameTree adds the znode splitPath to all snapshots.
+// nameTree sets the znode splitPath in all snapshots.
 func (d *disk) nameTree(name byte) {
 	d.snaps = slices.Clone(d.snaps)
 	for i := range d.snaps {
-		nodes := d.snaps[i].nodes
+		nodes := slices.DeleteFunc(slices.Clone(d.snaps[i].nodes), func(n savedNode) bool { return string(n.path) == splitPath })
 		named := savedNode{path: []byte(splitPath), data: []byte{name}, acl: nodes[0].acl}
-		d.snaps[i].nodes = append(slices.Clone(nodes), named)
+		d.snaps[i].nodes = append(nodes, named)
 	}
 }
 

@@ -36,6 +36,9 @@ var digestMutants = []mutant{
 	{"member-with-a-lost-log-leads", "consensus/digestcheck", []string{
 		"return Status{Zxid: z,", "if BUG { return s }\nreturn Status{Zxid: z,",
 	}, aimAtLostLogs, "has lost a log"},
+	{"lost-logs-overwrite-a-voter-that-is-behind", "consensus/digestcheck", []string{
+		"if c.status.SuspectsGap() &&", "if !BUG && c.status.SuspectsGap() &&",
+	}, aimAtLostLogs, "has lost a log"},
 }
 
 func aimAtLostLogs(s *setup) {
