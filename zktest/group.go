@@ -45,7 +45,7 @@ func newGroup(t testing.TB, opt setup.Options) *group {
 }
 
 func (g *group) serverOptions() servertest.Options {
-	return servertest.Options{Settings: g.opt.Settings, Net: g.net, Hooks: server.Options{
+	return servertest.Options{Settings: g.opt.Settings, Net: g.net, LosesFiles: true, Hooks: server.Options{
 		ConfigFS: unsynced{vfs.OS}, TreeOnHeap: true, Security: g.opt.Security,
 		ClockOffset: func() time.Duration { return time.Duration(g.ahead.Load()) },
 	}}

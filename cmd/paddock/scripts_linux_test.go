@@ -103,6 +103,17 @@ func TestScriptCleanupCountsIntactSnapshots(t *testing.T) {
 	in.expect(listData, 0, "\nlog.1 log.13 log.20 log.31 log.45 snapshot.11 snapshot.1e snapshot.2f snapshot.43\n")
 }
 
+// The server checks its files as it stops, and a repair would leave a marker.
+func TestScriptCleanupCausesNoRepair(t *testing.T) {
+	t.Parallel()
+	in := installWithFiles(t)
+	in.configure(installedConf+"zoo.cfg", "autopurge.purgeInterval=0")
+	in.expect("zkServer.sh start && zkCli.sh -server $ADDR create /kept && zkCleanup.sh -n 3", 0, "Removing file: ")
+	in.expect("zkServer.sh stop && test ! -e "+installedData+"version-2/.paddock.repaired", 0)
+	in.expect("zkServer.sh start && rm "+installedData+"version-2/log.*", 0)
+	in.expect("zkServer.sh stop && test -e "+installedData+"version-2/.paddock.repaired", 0)
+}
+
 func TestScriptInitialize(t *testing.T) {
 	t.Parallel()
 	in := install(t)

@@ -5,6 +5,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/datadir"
@@ -12,10 +13,12 @@ import (
 )
 
 // MembersFile holds the membership of a server with members.managed, in a file beside its snapshots
-// (docs/protocol/membership.md#the-members-file). It is not safe for concurrent use.
+// (docs/protocol/membership.md#the-members-file). It is safe for concurrent use.
 type MembersFile struct {
-	fs              vfs.FS
-	dataDir         string
+	fs      vfs.FS
+	dataDir string
+
+	mu              sync.Mutex
 	desired         quorum.DesiredMembers
 	committed, seen *quorum.Config
 }
@@ -97,19 +100,26 @@ func NewMembersFile(c *Config, files vfs.FS) (*MembersFile, error) {
 
 // Seen is like Dynamic.Seen.
 func (k *MembersFile) Seen(c *quorum.Config) error {
-	k.seen = c
-	return k.write()
+	return k.update(func() { k.seen = c })
 }
 
 // Committed is like Dynamic.Committed.
 func (k *MembersFile) Committed(c *quorum.Config) error {
-	k.committed = c
-	return k.write()
+	return k.update(func() { k.committed = c })
 }
 
 // SetDesired records how far the ensemble has got with the list.
 func (k *MembersFile) SetDesired(desired quorum.DesiredMembers) error {
-	k.desired = desired
+	return k.update(func() { k.desired = desired })
+}
+
+// Rewrite restores the file from memory.
+func (k *MembersFile) Rewrite() error { return k.update(func() {}) }
+
+func (k *MembersFile) update(change func()) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	change()
 	return k.write()
 }
 

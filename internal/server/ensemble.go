@@ -119,6 +119,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 	opt.CheckMembers = cfg.CheckMembers
 	if e.DesiredMembers != nil {
 		file, err := config.NewMembersFile(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
+		s.members = file
 		opt.Membership, opt.Seen = file.Committed, file.Seen
 		opt.DesiredMembers = file.SetDesired
 		opt.State.Managed = &zab.Managed{

@@ -11,16 +11,15 @@ import (
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
+	"paddock/internal/sys/vfs"
 )
 
-// claimDirs pins and locks the data directories until s.unlock is called. It must follow storage.Open,
+// claimDirs pins and locks the data directories. It must follow storage.Open,
 // whose write probe updates each directory's modification time. The guard takes that as the start time.
 func (s *Server) claimDirs() error {
-	s.unlock = s.dirGuard.Close
 	stop := func(err error) { go s.failOnceStarted(err) }
 	err := s.dirGuard.Pin(stop, datadir.Files(s.cfg.DataDir), s.store.LogDir())
 	if err != nil {
-		s.unlock()
 		return err
 	}
 	return s.lockDirs(dirlock.Lock)
@@ -35,12 +34,22 @@ func (s *Server) failOnceStarted(err error) {
 	}
 }
 
-// reportReplacedDir tells the operator at shutdown that the next start will load other data.
-func (s *Server) reportReplacedDir() {
-	err := s.dirGuard.CheckUnchanged()
-	if err != nil && s.failure() == nil {
-		s.log.Error("the data directory was replaced while the server ran", "err", err)
+// reclaimDirs restores the locks and the server's identity during a repair.
+func (s *Server) reclaimDirs() error {
+	s.unlock() // the lock files may still be the same, and cannot be locked twice
+	s.unlock = func() {}
+	if err := s.lockDirs(dirlock.Lock); err != nil {
+		return err
 	}
+	s.postNote()
+	if s.driver == nil {
+		return nil
+	}
+	err := datadir.RestoreMyID(s.dirGuard.Wrap(vfs.OS), s.cfg.DataDir, s.cfg.Ensemble.ServerID)
+	if err != nil || s.members == nil {
+		return err
+	}
+	return s.members.Rewrite()
 }
 
 // lockDirs locks the data directories until s.unlock is called. Outside tests, lock is
@@ -53,7 +62,6 @@ func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) erro
 			continue
 		}
 		if err != nil {
-			s.unlock()
 			return err
 		}
 		before := s.unlock

@@ -7,7 +7,6 @@ package server_test
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,13 +24,11 @@ func TestLateMountStopsTheServer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		mountPoint string
 		staleFiles bool // the server starts on old files beneath the mount point
-		want       error
 	}{
-		"over an empty dataDir":    {"data/version-2", false, vfs.ErrDirReplaced},
-		"over a stale dataDir":     {"data/version-2", true, vfs.ErrDirReplaced},
-		"over an empty dataLogDir": {"logs/version-2", false, vfs.ErrDirReplaced},
-		"over a stale dataLogDir":  {"logs/version-2", true, vfs.ErrDirReplaced},
-		"a blank disk":             {"logs", false, fs.ErrNotExist},
+		"over an empty dataDir":    {"data/version-2", false},
+		"over a stale dataDir":     {"data/version-2", true},
+		"over an empty dataLogDir": {"logs/version-2", false},
+		"over a stale dataLogDir":  {"logs/version-2", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			check := func(err error) {
@@ -43,8 +40,9 @@ func TestLateMountStopsTheServer(t *testing.T) {
 			top := t.TempDir()
 			dir, disk := filepath.Join(top, tc.mountPoint), filepath.Join(top, "disk")
 			s := servertest.Start(t, servertest.Options{
-				DataDir:  filepath.Join(top, "data"),
-				Settings: map[string]string{"dataLogDir": filepath.Join(top, "logs"), "snapCount": "20"},
+				LosesFiles: true,
+				DataDir:    filepath.Join(top, "data"),
+				Settings:   map[string]string{"dataLogDir": filepath.Join(top, "logs"), "snapCount": "20"},
 			})
 			if tc.staleFiles {
 				check(s.Stop())
@@ -64,7 +62,7 @@ func TestLateMountStopsTheServer(t *testing.T) {
 			}()
 			fatal := s.Local().Fatal()
 			testutil.Await(t, "the server to stop", func() bool { return len(fatal) > 0 })
-			if err := <-fatal; !errors.Is(err, tc.want) {
+			if err := <-fatal; !errors.Is(err, vfs.ErrDirReplaced) {
 				t.Errorf("stopped with %v", err)
 			}
 			s.Kill()
@@ -75,7 +73,7 @@ func TestLateMountStopsTheServer(t *testing.T) {
 	}
 }
 
-// A playbook changes the directories of all running members, and only then restarts them one at a time.
+// A playbook changes the directories of all running members, and only then restarts them.
 func TestLiveCopyLosesNoWrites(t *testing.T) {
 	const swap = "; mv version-2 old; mv new version-2"
 	for name, script := range map[string]string{
@@ -93,6 +91,7 @@ func TestLiveCopyLosesNoWrites(t *testing.T) {
 					c.stopAll()
 				}
 				for _, s := range c.Servers {
+					s.LosesFiles = true
 					s.Hooks.DirGuard = new(vfs.DirGuard)
 				}
 				c.Start()
@@ -108,12 +107,10 @@ func TestLiveCopyLosesNoWrites(t *testing.T) {
 					s.Hooks.DirGuard = nil
 				}
 				c.create(client, "/after")
-				for _, sid := range append(others(leader), leader) {
-					c.Kill(sid)
-					c.said(sid, "the data directory was replaced while the server ran")
-					c.Start(sid)
-					c.Leader()
-				}
+				c.awaitRepair(1, 2, 3)
+				c.stopAll()
+				c.Start()
+				c.Leader()
 				for _, s := range c.Servers {
 					c.has(s.ID, "/before", "/after")
 				}

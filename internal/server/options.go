@@ -41,8 +41,8 @@ func flushOptions(cfg *config.Config) replica.Flush {
 	return replica.Flush{Delay: cfg.FlushDelay, Poll: cfg.MaxWriteQueuePollTime, MaxBatch: cfg.MaxBatchSize}
 }
 
-func snapshotterOptions(cfg *config.Config, log *slog.Logger) replica.SnapshotterOptions {
-	return replica.SnapshotterOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg),
+func snapshotterOptions(cfg *config.Config, log *slog.Logger, check time.Duration) replica.SnapshotterOptions {
+	return replica.SnapshotterOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg), CheckInterval: check,
 		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
 }
 

@@ -80,6 +80,7 @@ type Options struct {
 	TreeOnHeap   bool                 // see tree.NewOnHeap
 	OutLimit     int                  // bytes that may wait for one client; 0: see outLimit
 	CloseTimeout time.Duration        // see conn.Options
+	FileCheck    time.Duration        // see replica.SnapshotterOptions.CheckInterval
 }
 
 // Network replaces the sockets of a server. Listen and Dial connect the members of an ensemble.
@@ -102,8 +103,9 @@ type Server struct {
 	tree        *tree.Tree
 	pipe        *pipeline.Pipeline
 	snapshotter *replica.Snapshotter
-	single      *replica.Single  // nil in an ensemble
-	driver      *ensemble.Driver // nil on a single server
+	single      *replica.Single     // nil in an ensemble
+	driver      *ensemble.Driver    // nil on a single server
+	members     *config.MembersFile // nil without members.managed
 	ports       clientPorts
 	wired       chan struct{} // closed when all of the above are set
 	fatal       chan error
@@ -181,16 +183,21 @@ func (s *Server) start(opt Options) (err error) {
 	if s.store, err = storage.Open(storeOptions); err != nil {
 		return err
 	}
-	if s.unlock = func() {}; own {
+	s.unlock = func() {}
+	defer func() {
+		if err != nil {
+			s.unlock()
+			s.dirGuard.Close()
+		}
+	}()
+	if own {
 		if err := s.claimDirs(); err != nil {
 			return err
 		}
 	}
-	defer func() {
-		if err != nil {
-			s.unlock()
-		}
-	}()
+	if err := s.store.CacheMarkers(); err != nil {
+		return err
+	}
 	if opt.TreeOnHeap {
 		s.tree = tree.NewOnHeap()
 	} else {
@@ -204,7 +211,7 @@ func (s *Server) start(opt Options) (err error) {
 	}
 	s.pipe = pipeline.New(s.tree, pipeOptions)
 	s.memory.start(s)
-	s.snapshotter = replica.NewSnapshotter(s.store, s.tree, snapshotterOptions(cfg, log))
+	s.snapshotter = replica.NewSnapshotter(s.store, s.tree, snapshotterOptions(cfg, log, opt.FileCheck))
 	if cfg.Distributed() {
 		err = s.startEnsemble(log, opt, start)
 	} else {
@@ -217,10 +224,17 @@ func (s *Server) start(opt Options) (err error) {
 		return err
 	}
 	s.serveClients(opt.CloseTimeout)
+	repair := replica.RepairOptions{Guard: s.dirGuard, InDoubt: s.treeInDoubt, Reclaim: func() error { return nil }}
 	if own {
 		s.postNote()
+		repair.Reclaim = s.reclaimDirs
 	}
+	s.snapshotter.EnableRepair(repair)
 	return nil
+}
+
+func (s *Server) treeInDoubt() bool {
+	return s.failure() != nil || (s.driver != nil && s.driver.InDoubt())
 }
 
 // startSingle begins to serve without an ensemble.
@@ -265,6 +279,7 @@ func (s *Server) words() *admin.Admin {
 		Stopping: s.stopping.Load, LogBlocked: s.store.Log().Blocked, LastSnapshot: s.store.LastSnapshot,
 		SecureConnections: s.ports.secure.each, SlowFsyncs: s.store.Log().Stats().Slow.Load,
 		Replaced:  s.store.Kept,
+		Repairs:   s.Repairs,
 		Reach:     s.store.Reach,
 		Memory:    s.memory.bytes.Load,
 		FreeBytes: s.store.Free, AcceptedEpoch: func() (int64, error) { return s.store.ReadEpoch(storage.AcceptedEpoch) },
@@ -308,6 +323,9 @@ func (s *Server) Health() ensemble.Health {
 	return s.driver.Health()
 }
 
+// Repairs describes the server's repairs of its data files.
+func (s *Server) Repairs() storage.RepairStatus { return s.snapshotter.RepairStatus() }
+
 // Meters returns the server's instruments.
 func (s *Server) Meters() *meter.Set { return &s.meters }
 
@@ -347,8 +365,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.ports.release()
 		s.memory.close()
 		s.tree.Close()
-		s.reportReplacedDir()
 		s.unlock()
+		s.dirGuard.Close()
 	})
 	return s.err
 }

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
+
+	"paddock/zk"
 )
 
 func (c *cluster) snapshots(sid int) []string {
@@ -20,6 +23,12 @@ func TestOldSnapshotIsRenewedOnlyAfterTheSync(t *testing.T) {
 	for _, truncates := range []bool{false, true} {
 		runInBubble(t, fmt.Sprint("truncates=", truncates), func(t *testing.T) {
 			c := threeWithData(t, "")
+			writer := c.connect(c.Leader())
+			for range 101 { // more than snapCount steps
+				_, err := writer.Multi(t.Context(), slices.Repeat([]zk.Op{zk.SetOp("/", nil, -1)}, 1000)...)
+				c.must(err)
+			}
+			c.agree()
 			c.stopAll()
 			if truncates {
 				c.proposeAlone(3, "/uncommitted")

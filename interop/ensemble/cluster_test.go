@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paddock/internal/test/servertest/process"
 )
 
 // patience is the time limit for any awaited condition. On a busy machine a JVM takes half a minute to
@@ -85,6 +87,11 @@ func newCluster(t *testing.T, kinds string, more string) *cluster {
 				time.Sleep(time.Second)
 			}
 			s.kill()
+		}
+		for _, s := range c.servers {
+			if log, _ := os.ReadFile(s.log()); strings.Contains(string(log), process.RepairWarning) {
+				t.Errorf("%v began a repair without an accident; see %s", s, s.log())
+			}
 		}
 		events.Close()
 	})

@@ -35,6 +35,7 @@ type Diagnostics struct {
 
 	DigestStatus zab.DigestStatus       `json:"verdict,omitzero"` // if the tree differs, or once did
 	Replaced     []storage.ReplacedData `json:"replaced,omitempty"`
+	Repairs      storage.RepairStatus   `json:"repairs,omitzero"`
 
 	// ComparedAt is the zxid at which a member last compared its tree with its leader's digest, or 0.
 	ComparedAt proto.Zxid `json:"compared_at,omitempty"`

@@ -99,8 +99,7 @@ func (n *Notes) WriteLineage(l lineage.Lineage) error {
 		}
 	}
 	l.Content = n.content
-	err := n.store.WithRoom(func() error { return WriteLineage(n.fs, n.dir, l) })
-	if err != nil {
+	if err := n.SaveMarker(LineageFile, l.Encode(), n.replace); err != nil {
 		return fmt.Errorf("storage: %s: %w", LineageFile, err)
 	}
 	n.note = &l
@@ -133,8 +132,10 @@ func WriteLineage(fsys vfs.FS, dir string, l lineage.Lineage) error {
 
 // BeginHistory replaces the notes in dir, which has no data yet, by those of a history that begins with origin.
 func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
-	if err := removeIfThere(fsys, filepath.Join(dir, DigestNote)); err != nil {
-		return err
+	for _, name := range []string{DigestNote, repairedName} {
+		if err := removeIfThere(fsys, filepath.Join(dir, name)); err != nil {
+			return err
+		}
 	}
 	return WriteLineage(fsys, dir, lineage.Lineage{Origin: origin})
 }
@@ -142,7 +143,7 @@ func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
 // BeginHistoryReplaces reports whether BeginHistory replaces a file of this name. Such files outlive
 // a removal of version-2/*, and a restore that was interrupted.
 func BeginHistoryReplaces(name string) bool {
-	return strings.HasPrefix(name, LineageFile) || name == DigestNote
+	return strings.HasPrefix(name, LineageFile) || name == DigestNote || name == repairedName
 }
 
 // EpochText returns the content of an epoch file: the number, and the markers that belong behind it.

@@ -139,6 +139,14 @@ func ProbeMyID(fsys vfs.FS, dataDir string) error {
 	return replaceMyID(fsys, dataDir, text)
 }
 
+// RestoreMyID creates myid if it is missing.
+func RestoreMyID(fsys vfs.FS, dataDir string, id int64) error {
+	if exists, err := vfs.Exists(fsys, MyIDPath(dataDir)); exists || err != nil {
+		return err
+	}
+	return vfs.WriteFileAtomic(fsys, MyIDPath(dataDir), fmt.Appendln(nil, id))
+}
+
 func replaceMyID(fsys vfs.FS, dataDir string, text []byte) error {
 	if err := vfs.WriteFileAtomic(fsys, MyIDPath(dataDir), text); err != nil {
 		return fmt.Errorf("managed membership requires a writable myid file, so set ZOO_MY_ID instead of mounting it: %w", err)

@@ -33,6 +33,7 @@ const (
 	DigestNote   = ".paddock.digest"
 	membersName  = ".paddock.members"
 	restoresName = ".paddock.restores"
+	repairedName = ".paddock.repaired"
 )
 
 // The markers in Apache's files.

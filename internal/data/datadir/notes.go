@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"paddock/internal/data/lineage"
@@ -28,6 +29,9 @@ type Notes struct {
 	// Owned by the goroutine that changes the lineage.
 	note    *lineage.Lineage // as on disk; nil without one
 	content lineage.Content  // goes into every note
+
+	mu     sync.Mutex        // held while a marker is written
+	cached map[string][]byte // see cachedMarkers; nil for a file that does not exist
 }
 
 // Store is the part of storage.Store that Notes need. Its WriteEpoch writes the result of Notes.EpochText.
@@ -39,7 +43,7 @@ type Store interface {
 
 // NewNotes returns the notes beside the snapshots in dir, which belong to store.
 func NewNotes(fsys vfs.FS, dir string, store Store) *Notes {
-	return &Notes{fs: fsys, dir: dir, store: store}
+	return &Notes{fs: fsys, dir: dir, store: store, cached: map[string][]byte{}}
 }
 
 func (n *Notes) path(name string) string { return filepath.Join(n.dir, name) }
@@ -50,14 +54,7 @@ func (n *Notes) ReadDigestNote() ([]byte, error) { return vfs.ReadFile(n.fs, n.p
 
 // WriteDigestNote durably replaces the note. Nil removes it.
 func (n *Notes) WriteDigestNote(note []byte) error {
-	path := n.path(DigestNote)
-	if note != nil {
-		return n.store.WithRoom(func() error { return vfs.WriteFileAtomic(n.fs, path, note) })
-	}
-	if err := removeIfThere(n.fs, path); err != nil {
-		return err
-	}
-	return n.fs.SyncDir(n.dir)
+	return n.SaveMarker(DigestNote, note, n.replace)
 }
 
 // DropStaleDigestNote removes the note of a member that has no data and has joined no leader. The note
@@ -73,12 +70,11 @@ func (n *Notes) DropStaleDigestNote(last proto.Zxid, currentEpoch int64) error {
 // the restore of a single server, so the gap would look like a lost log. A copy of version-2/* lacks the
 // note. That costs only a warning of the doctor.
 func (n *Notes) NoteRestore(last, z proto.Zxid) error {
-	path := n.path(restoresName)
-	text, err := vfs.ReadFile(n.fs, path)
+	text, err := vfs.ReadFile(n.fs, n.path(restoresName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return vfs.WriteFileAtomic(n.fs, path, fmt.Appendln(text, last, z))
+	return n.SaveMarker(restoresName, fmt.Appendln(text, last, z), n.replace)
 }
 
 // RestoredBetween reports whether restores took all zxids between two transactions.

@@ -49,6 +49,7 @@ type Store struct {
 	logDir  string
 	txns    *Log
 	index   logIndex
+	files   inventory
 	tail    []TailEntry       // see Tail
 	skipped []SkippedSnapshot // by the last Recover; for Purge
 
@@ -151,6 +152,11 @@ func (s *Store) prepareDir(dir string) error {
 	case err != nil:
 		return fmt.Errorf("storage: %w", err)
 	}
+	return s.probeDir(dir)
+}
+
+// probeDir checks that a file can be created in dir.
+func (s *Store) probeDir(dir string) error {
 	probe := filepath.Join(dir, writeProbe)
 	h, err := s.fs.OpenFile(probe, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

@@ -41,8 +41,7 @@ func (s *Store) ReadEpoch(name string) (int64, error) {
 // WriteEpoch makes epoch the durable content of an epoch file.
 func (s *Store) WriteEpoch(name string, epoch int64) error {
 	text := s.EpochText(name, epoch)
-	err := s.WithRoom(func() error { return s.writeEpochFile(filepath.Join(s.snapDir, name), text) })
-	if err != nil {
+	if err := s.SaveMarker(name, text, s.writeEpochFile); err != nil {
 		return fmt.Errorf("storage: %s: %w", name, err)
 	}
 	return nil
@@ -72,8 +71,7 @@ func (s *Store) writeEpochFile(path string, text []byte) error {
 // the two. Apache's server then starts only if currentEpoch.tmp names that epoch, although
 // it may have died before writing that file. A transaction of epoch e is logged only after
 // the whole initial history of e's leader, and that is all that currentEpoch = e claims.
-// So LoadEpochs sets currentEpoch to e, provided that acceptedEpoch is at least e. It
-// refuses any state that such a crash does not explain.
+// So LoadEpochs sets currentEpoch to e. It refuses an acceptedEpoch below currentEpoch.
 func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err error) {
 	logged := int64(max(lastZxid, 0).Epoch())
 	accepted, err = s.ReadEpoch(AcceptedEpoch)
@@ -86,6 +84,8 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 	if err != nil && !noCurrent {
 		return 0, 0, fmt.Errorf("storage: %w", err)
 	}
+	// A live copy or a restore can leave a stale file. The log proves that its last epoch was accepted.
+	noAccepted = noAccepted || accepted < logged
 	if noAccepted {
 		accepted = logged
 	}
@@ -97,11 +97,7 @@ func (s *Store) LoadEpochs(lastZxid proto.Zxid) (accepted, current int64, err er
 		current = max(logged, s.unfinishedEpoch(accepted))
 	}
 	path := func(name string) string { return filepath.Join(s.snapDir, name) }
-	switch {
-	case accepted < logged:
-		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
-			What: fmt.Sprintf("the accepted epoch is %d, and transactions of epoch %d are logged", accepted, logged), Hint: hintEpoch})
-	case accepted < current:
+	if accepted < current {
 		return 0, 0, fmt.Errorf("storage: %w", &CorruptError{File: path(AcceptedEpoch),
 			What: fmt.Sprintf("the accepted epoch is %d, less than the current one, %d", accepted, current), Hint: hintEpoch})
 	}

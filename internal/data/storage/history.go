@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -58,6 +59,7 @@ func (s *Source) Reach(now time.Time) (Reach, error) {
 
 // noteReach records the reach of the files that stay. A cut lasts until history is whole again.
 func (s *Store) noteReach(logs, snapshots []File, now time.Time, cut bool) {
+	snapshots = s.sinceRepair(snapshots)
 	i := slices.IndexFunc(snapshots, func(f File) bool { return f.Usable })
 	if i < 0 {
 		return
@@ -123,9 +125,10 @@ func (s *Store) planHistory(logs, snapshots []File, needed proto.Zxid, now time.
 		return between(a.Zxid, b.Zxid) < max(min(stride, logRoom/8), logsPerSnapshot*b.Size) &&
 			s.timeAfter(logs, b.Zxid, now).Sub(s.timeAfter(logs, a.Zxid, now)).Abs() < s.opt.History/4
 	}
+	repaired := datadir.RepairedAt(s.fs, s.snapDir) // earlier logs may have a gap
 	for i := 1; i < len(chain)-1; {
 		earlier, f := chain[i-1], chain[i]
-		if near(earlier, f) && s.logsContinue(logs, earlier.Zxid) && s.logsLeadTo(logs, f.Zxid) {
+		if f.Zxid != repaired && near(earlier, f) && s.logsContinue(logs, earlier.Zxid) && s.logsLeadTo(logs, f.Zxid) {
 			surplus, chain = append(surplus, f), slices.Delete(chain, i, i+1)
 		} else {
 			i++

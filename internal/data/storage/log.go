@@ -43,6 +43,11 @@ type Log struct {
 	opened    time.Time
 	busySince atomic.Int64 // ns from opened to the Append or Sync in progress; 0 if there is none
 
+	// Append sets appending before it reads abandoned, and Store.AbandonLog sets abandoned before it reads
+	// appending. So a batch either goes into a new file, or AbandonLog sees its zxid.
+	appending atomic.Int64 // the last zxid passed to Append
+	abandoned atomic.Bool
+
 	closing sync.WaitGroup // rolled files that are being closed
 
 	retry spaceRetry  // for writes that find the disk full
@@ -117,7 +122,9 @@ func (l *Log) Append(b *Batch) error {
 	}
 	l.beginIO()
 	defer l.busySince.Store(0)
-	if l.file == nil || !l.isContinuedBy(b.First) {
+	l.appending.Store(int64(b.Last))
+	abandoned := l.abandoned.Swap(false)
+	if abandoned || l.file == nil || !l.isContinuedBy(b.First) {
 		if err := l.nextFile(b.First); err != nil {
 			return err
 		}
@@ -252,9 +259,6 @@ func (l *Log) SinceSnapshot() Backlog { return l.backlog }
 func (l *Log) Scattered() bool { return l.files > manyFiles }
 
 const manyFiles = 100
-
-// HasSeveralFiles reports whether the log since the last snapshot has more than one file, as after a restart.
-func (l *Log) HasSeveralFiles() bool { return l.files > 1 }
 
 func (l *Log) drawLimits() {
 	l.backlog, l.files = Backlog{}, 0

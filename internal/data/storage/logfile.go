@@ -59,6 +59,7 @@ func (l *Log) create(first proto.Zxid) error {
 		return l.explainAt("write", path, 0, err)
 	}
 	l.file = &logFile{File: h, path: path, end: logHeaderSize, pad: startPadder(s, path, logHeaderSize)}
+	s.files.add(logPrefix, File{Path: path, Zxid: first})
 	l.files++
 	l.unlisted = true
 	return nil
@@ -116,10 +117,15 @@ func (l *Log) closeFiles() error {
 }
 
 // resume continues after a recovery, or a truncation, in a new file.
-func (l *Log) resume(last proto.Zxid, backlog Backlog, files int) {
+func (l *Log) resume(last proto.Zxid, backlog Backlog, files int) error {
 	l.last, l.resumed = max(last, 0), true
 	l.backlog, l.files = backlog, files
+	l.appending.Store(int64(l.last))
 	l.publish(flushed{last: l.last})
+	if err := l.store.takeInventory(); err != nil {
+		return l.fail(err)
+	}
+	return nil
 }
 
 // Close syncs the file, removes its padding and closes it. A dead Log's file is truncated

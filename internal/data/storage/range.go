@@ -142,16 +142,17 @@ func (s *Store) readDurable(z proto.Zxid, each func(Entry) error) (found bool, e
 // may have gaps: it lacks the transactions that led to a snapshot received from a leader.
 type snapshotZxids []proto.Zxid
 
-// holes returns the zxids of all snapshots.
-func (s *Store) holes() (names snapshotZxids, err error) {
+// holes returns the zxids of the snapshots since the last repair.
+func (s *Store) holes() (snapshotZxids, error) {
 	files, _, err := s.snapshots()
-	if err != nil {
-		return nil, err
+	return zxidsOf(s.sinceRepair(files)), err
+}
+
+func zxidsOf(snapshots []File) (zxids snapshotZxids) {
+	for _, f := range snapshots {
+		zxids = append(zxids, f.Zxid)
 	}
-	for _, f := range files {
-		names = append(names, f.Zxid)
-	}
-	return names, nil
+	return zxids
 }
 
 // follows reports whether z directly follows last in this server's history. It does if it

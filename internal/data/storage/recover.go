@@ -32,8 +32,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 		return r.out, err
 	}
 	s.Meters().Recovery.Took(r.out.Took)
-	s.txns.resume(r.out.LastZxid, r.check.backlog, len(r.check.files()))
-	return r.out, nil
+	return r.out, s.txns.resume(r.out.LastZxid, r.check.backlog, len(r.check.files()))
 }
 
 // recovery is one run of Recover.
@@ -116,7 +115,7 @@ func (r *recovery) makePlan() error {
 	if _, ok := r.sink.(Retainer); ok {
 		r.check.decode = proto.AliasTxn
 	}
-	r.tail = s.newTail(r.check.snapshots)
+	r.tail = s.newTail(zxidsOf(s.sinceRepair(snapshots)))
 	for _, f := range r.plan.Skip {
 		r.skip(f, errIncomplete)
 	}

@@ -37,11 +37,7 @@ type replayCheck struct {
 
 // newReplayCheck returns a check without a base: the log may begin anywhere.
 func newReplayCheck(s *Store, logs, snapshots []File) *replayCheck {
-	c := &replayCheck{store: s, logs: logs, decode: proto.DecodeTxn, first: math.MaxInt64, met: map[proto.Zxid]bool{}}
-	for _, f := range snapshots {
-		c.snapshots = append(c.snapshots, f.Zxid)
-	}
-	return c
+	return &replayCheck{store: s, logs: logs, snapshots: zxidsOf(snapshots), decode: proto.DecodeTxn, first: math.MaxInt64, met: map[proto.Zxid]bool{}}
 }
 
 // skip records a snapshot that cannot be read.

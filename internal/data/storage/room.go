@@ -3,7 +3,9 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"strings"
 
@@ -25,9 +27,14 @@ type spaceRetry struct {
 func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{store: s, seen: s.removals.Load()} }
 
 // freed purges old files if err means a full disk. It then reports whether any goroutine
-// has removed files since the last attempt.
+// has removed files since the last attempt. It also recreates a deleted version-2, so that
+// an election or a new log does not stop the server before it can repair its files.
 func (r *spaceRetry) freed(err error) bool {
 	r.purgeErr = nil
+	if errors.Is(err, fs.ErrNotExist) {
+		created, _ := r.store.RecreateDirs() // the caller reports err
+		return created
+	}
 	if !vfs.NoRoom(err) {
 		return false
 	}

@@ -153,6 +153,7 @@ func (w *SnapshotWriter) publish() (string, error) {
 		return "", w.err
 	}
 	w.file = nil
+	s.files.add(snapPrefix, File{Path: path, Zxid: w.zxid, Usable: true})
 	w.err = s.fs.SyncDir(s.snapDir)
 	return path, w.err
 }

@@ -46,8 +46,7 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("truncated the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
-	s.txns.resume(t.last, t.backlog, s.txns.files)
-	return t.last, nil
+	return t.last, s.txns.resume(t.last, t.backlog, s.txns.files)
 }
 
 // end returns the directory's last zxid, or the largest possible one before a recovery.
@@ -83,8 +82,7 @@ func (s *Store) Supersede(z proto.Zxid) error {
 		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("a snapshot has replaced the log", "zxid", z)
-	s.txns.resume(z, Backlog{}, 0)
-	return nil
+	return s.txns.resume(z, Backlog{}, 0)
 }
 
 func (s *Store) supersede(z proto.Zxid) error {

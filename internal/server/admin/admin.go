@@ -59,6 +59,8 @@ type Source struct {
 	Replaced func() []storage.ReplacedData
 	// Reach says how far the server's files go back.
 	Reach func() storage.Reach
+	// Repairs describes the server's repairs of its data files.
+	Repairs func() storage.RepairStatus
 	// Memory returns the bytes that the process may use, or 0 if they are unknown.
 	Memory func() int64
 	// Ensemble returns the server's state in its ensemble. It is nil on a single server.

@@ -17,7 +17,7 @@ import (
 )
 
 func (a *Admin) diagnostics() answer {
-	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced(), History: a.src.Reach()}
+	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced(), History: a.src.Reach(), Repairs: a.src.Repairs()}
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown

@@ -41,6 +41,7 @@ func idle(t testing.TB, flags map[string]string) *Admin {
 		Failure: func() error { return nil }, Stopping: func() bool { return false }, LogBlocked: func() time.Duration { return 0 },
 		SecureAddr: func() net.Addr { return &net.TCPAddr{} },
 		ClientAddr: func() net.Addr { return nil }, TLS: func() TLS { return TLS{} }, SecureConnections: func(func(*pipeline.Client)) {},
+		Repairs:  func() storage.RepairStatus { return storage.RepairStatus{} },
 		Replaced: func() []storage.ReplacedData { return nil }, Reach: func() storage.Reach { return storage.Reach{} },
 		Connections: func(func(*pipeline.Client)) {}, FreeBytes: func(string) (int64, error) { return 1 << 30, nil }})
 }

@@ -83,6 +83,9 @@ func (n *node) upToDate(p proto.Packet) peernet.Item {
 // DigestStatus returns what is known of this server's tree.
 func (n *node) DigestStatus() zab.DigestStatus { return *n.digestStatus.Load() }
 
+// InDoubt reports whether the digests suggest that this server's tree is wrong.
+func (n *node) InDoubt() bool { return n.DigestStatus().InDoubt() }
+
 // shut returns why the digest keeps clients away, or nil.
 func (n *node) shut() error {
 	if !n.opt.Pipeline.Comparison().Shut() {

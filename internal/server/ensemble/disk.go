@@ -24,6 +24,7 @@ type disk struct {
 	saved       func(ops uint64)   // reports that the first ops operations are durable
 	applied     func()             // waits until the tree has every decided transaction
 	eldest      func() lineage.Txn // of the tree
+	inDoubt     func() bool        // the tree may be wrong
 	fail        func(error)        // called at most once; the disk does nothing afterwards
 
 	tasks *queue[diskTask]
@@ -160,7 +161,7 @@ func (d *disk) append(tasks []diskTask) (n int, err error) {
 	d.batch.Reset()
 	d.budget.add(-bytes)
 	d.store.Meters().Logged(total, tasks[0].queued, began, time.Now())
-	d.snapshotter.Logged(d.synced.Load())
+	d.snapshotter.Logged(d.synced.Load() && !d.inDoubt())
 	return n, nil
 }
 

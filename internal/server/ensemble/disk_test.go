@@ -52,7 +52,7 @@ func newDiskRig(t *testing.T, fs vfs.FS) *diskRig {
 		t.Fatal(err)
 	}
 	snapshotter := replica.NewSnapshotter(store, r.tree, replica.SnapshotterOptions{Logger: log})
-	r.disk = &disk{store: store, snapshotter: snapshotter, budget: newBudget(1 << 20), fail: func(err error) { r.fails <- err },
+	r.disk = &disk{store: store, snapshotter: snapshotter, inDoubt: func() bool { return false }, budget: newBudget(1 << 20), fail: func(err error) { r.fails <- err },
 		saved: func(ops uint64) {
 			r.ops.Store(ops)
 			select {

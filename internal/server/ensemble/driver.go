@@ -50,7 +50,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	d.applier = applier{apply: d.applyAndCompare, budget: d.budget, failed: func() bool { return d.failure.Load() != nil }}
 	d.applier.start()
 	d.disk = disk{store: opt.Store, snapshotter: opt.Snapshotter, flush: opt.Flush, budget: d.budget, applied: d.applier.wait, fail: d.fail,
-		eldest: d.eldest, saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
+		eldest: d.eldest, inDoubt: d.InDoubt, saved: func(ops uint64) { d.events.put(zab.Saved{Ops: ops}) }}
 	d.disk.start()
 	d.beginDigestStatus()
 	opt.Pipeline.StartEnsemble()

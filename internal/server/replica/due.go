@@ -10,10 +10,11 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/treefile"
+	"paddock/proto"
 )
 
 // Logged rolls the log and starts a snapshot, if one is due. The log's goroutine calls it after
-// each batch. synced reports whether the server is standalone or in sync with a leader.
+// each batch. synced reports whether the server is standalone, or in sync with a leader and has no digest mismatch.
 func (s *Snapshotter) Logged(synced bool) {
 	log := s.store.Log()
 	if !s.isDue(log, synced) {
@@ -31,20 +32,24 @@ func (s *Snapshotter) Logged(synced bool) {
 	}
 }
 
-// awaitApplied waits until the tree has every transaction of the rolled log, so that the next snapshot and the
+// awaitApplied waits until z, the end of a log, is durable and applied, so that the next snapshot and the
 // new log are enough to start from. In an ensemble, a transaction is logged before it is committed and applied.
-// The wait is bounded, because the commit never comes if the leader is lost.
-func (s *Snapshotter) awaitApplied() {
+// It reports false after a timeout, because the commit never comes if the leader is lost.
+func (s *Snapshotter) awaitApplied(z proto.Zxid) bool {
 	deadline := time.Now().Add(time.Second)
-	for s.hurry.Load() == 0 && time.Now().Before(deadline) {
-		v := s.tree.View(0)
-		applied := v.Zxid()
-		v.Close()
-		if int64(applied) >= s.rolledAt.Load() {
-			return
+	for min(s.applied(), s.store.Log().Durable()) < z {
+		if s.hurry.Load() > 0 || time.Now().After(deadline) {
+			return false
 		}
 		time.Sleep(time.Millisecond)
 	}
+	return true
+}
+
+func (s *Snapshotter) applied() proto.Zxid {
+	v := s.tree.View(0)
+	defer v.Close()
+	return v.Zxid()
 }
 
 // isDue decides when to write a snapshot (docs/internals/decisions/0008-snapshots-of-large-trees.md).
@@ -52,7 +57,7 @@ func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	switch {
 	case log.Scattered(), s.opt.SnapExact && log.WantsSnapshot():
 		return true
-	case synced && (log.Long() || log.HasSeveralFiles()) && s.isOld():
+	case synced && log.Long() && s.isOld():
 		// Before the sync, a snapshot could capture transactions that the leader is about to truncate.
 		return true
 	case !log.Long():
@@ -71,8 +76,8 @@ func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	return s.reaches(replay, int64(v.Nodes()/2), treefile.Size(v))
 }
 
-// oldSnapshotAge is the age from which a restart or snapCount writes are enough to trigger a snapshot.
-// With a lower age, a few restarts could push the history that undo needs out of snapRetainCount.
+// oldSnapshotAge is the age from which snapCount writes are enough to trigger a snapshot.
+// With a lower age, extra snapshots could push the history that undo needs out of snapRetainCount.
 const oldSnapshotAge = 24 * time.Hour
 
 // isOld reports whether the last snapshot attempt was about oldSnapshotAge ago, or earlier.

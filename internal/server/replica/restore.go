@@ -17,9 +17,7 @@ func (s *Single) Restore(b Backup) error {
 		return errors.New("the log has failed")
 	}
 	// All proposals are applied, and this goroutine owns the log.
-	v := s.opt.Snapshotter.tree.View(0)
-	last := v.Zxid()
-	v.Close()
+	last := s.opt.Snapshotter.applied()
 	z := max(last, b.Zxid) + 1
 	err := s.opt.Snapshotter.Publish(b.Staged, z)
 	if err == nil {

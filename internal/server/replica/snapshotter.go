@@ -3,6 +3,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"os"
@@ -29,6 +30,7 @@ type SnapshotterOptions struct {
 	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
 	PurgeAtSnapshots bool
 	Proof            storage.Proof // of commits, in an ensemble
+	CheckInterval    time.Duration // between checks of the files; 0 is defaultCheckInterval
 }
 
 // Snapshotter writes snapshots beside the log and removes old files. Use NewSnapshotter.
@@ -47,6 +49,10 @@ type Snapshotter struct {
 	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
 	stop chan struct{}
 	wg   sync.WaitGroup
+
+	repairOpt    atomic.Pointer[RepairOptions] // nil until EnableRepair
+	repairStatus atomic.Pointer[storage.RepairStatus]
+	repairs      repairState
 
 	snapshotEnded atomic.Bool // since the last call of awaitOwed
 
@@ -70,6 +76,7 @@ type Snapshotter struct {
 
 // NewSnapshotter begins to keep the snapshots of t in store, until Close.
 func NewSnapshotter(store *storage.Store, t *tree.Tree, opt SnapshotterOptions) *Snapshotter {
+	opt.CheckInterval = cmp.Or(opt.CheckInterval, defaultCheckInterval)
 	s := &Snapshotter{opt: opt, store: store, tree: t, stagger: drawStagger(), due: make(chan struct{}, 1), stop: make(chan struct{})}
 	store.Log().OnFull(s.awaitOwed)
 	s.loadAge()
@@ -165,22 +172,28 @@ func (s *Snapshotter) patience(d time.Duration) time.Duration {
 	return min(d, 20*time.Millisecond)
 }
 
-// Close stops the snapshotter after the snapshot in progress.
+// Close stops the snapshotter after the snapshot in progress, and checks the files once more. Close the log first.
 func (s *Snapshotter) Close() {
 	s.hurry.Add(1)
 	close(s.stop)
 	s.wg.Wait()
+	s.checkFiles(true)
 }
 
 func (s *Snapshotter) snapshots() {
 	defer s.wg.Done()
+	check := time.NewTimer(s.opt.CheckInterval)
+	defer check.Stop()
 	for {
 		select {
 		case <-s.stop:
 			return
+		case <-check.C:
+			check.Reset(s.checkFiles(false))
+			continue
 		case <-s.due:
 		}
-		s.awaitApplied()
+		s.awaitApplied(proto.Zxid(s.rolledAt.Load()))
 		err := s.snapshot(s.covered)
 		switch {
 		case errors.Is(err, errAhead), errors.Is(err, errForeign):

@@ -16,18 +16,19 @@ var ErrDirReplaced = errors.New("is no longer the directory that this server loa
 
 // A DirGuard detects that a directory in use was replaced by an older one, typically by a late mount.
 // Writing there would mix two histories. A live copy (one made while the server runs) or a deletion does not
-// trip the guard: the only current data is then in memory, and stopping every member would lose it.
+// trip the guard: the only current data is then in memory, and the server must keep running to save it.
 //
 // The zero value guards nothing. After Pin, it is safe for concurrent use.
 type DirGuard struct {
-	dirs       []pinnedDir
+	dirs       []*pinnedDir
 	onReplaced func(error)
 	failure    atomic.Pointer[error]
 }
 
 // A pinnedDir stays open, because overlayfs, SMB and FUSE may renumber an inode that nobody holds.
 type pinnedDir struct {
-	handle  *os.File
+	path    string
+	handle  atomic.Pointer[os.File] // Follow replaces it
 	initial fs.FileInfo
 }
 
@@ -50,7 +51,9 @@ func (g *DirGuard) Pin(onReplaced func(error), dirs ...string) error {
 			handle.Close()
 			return err
 		}
-		g.dirs = append(g.dirs, pinnedDir{handle, info})
+		pinned := &pinnedDir{path: dir, initial: info}
+		pinned.handle.Store(handle)
+		g.dirs = append(g.dirs, pinned)
 	}
 	return nil
 }
@@ -58,7 +61,7 @@ func (g *DirGuard) Pin(onReplaced func(error), dirs ...string) error {
 // Close releases the directories. Check keeps working.
 func (g *DirGuard) Close() {
 	for _, dir := range g.dirs {
-		dir.handle.Close()
+		dir.handle.Load().Close()
 	}
 }
 
@@ -74,7 +77,7 @@ func (g *DirGuard) Check() error {
 		}
 		err := fmt.Errorf("%s %w: a disk was mounted over it, or it was replaced by an older copy. "+
 			"After a mount, the server's recent writes lie beneath the mount; unmount the disk to reach them",
-			dir.handle.Name(), ErrDirReplaced)
+			dir.path, ErrDirReplaced)
 		first := g.failure.CompareAndSwap(nil, &err)
 		if first {
 			g.onReplaced(err)
@@ -84,24 +87,30 @@ func (g *DirGuard) Check() error {
 	return nil
 }
 
-// CheckUnchanged is like Check, but also reports a live copy or a deletion. Those do not trip the guard.
-func (g *DirGuard) CheckUnchanged() error {
-	if err := g.Check(); err != nil {
-		return err
-	}
+// Follow pins the directories that the paths lead to now, unless they are older. It returns a path that has been
+// switched since the last call, or "", and reports whether its previous directory still contains files.
+func (g *DirGuard) Follow() (switched string, previousExists bool) {
 	for _, dir := range g.dirs {
-		current, err := os.Stat(dir.handle.Name())
-		if errors.Is(err, fs.ErrNotExist) || (err == nil && !dir.is(current)) {
-			return fmt.Errorf("%s %w: it was switched, moved, deleted or mounted over, and may lack recent writes. "+
-				"Keep both directories, and see docs/data/storage.md#copy-or-move-a-data-directory before you restart any server",
-				dir.handle.Name(), ErrDirReplaced)
+		handle, err := os.Open(dir.path)
+		if err != nil {
+			continue
 		}
+		current, err := handle.Stat()
+		if err != nil || dir.is(current) || g.Check() != nil {
+			handle.Close()
+			continue
+		}
+		previous := dir.handle.Swap(handle)
+		names, _ := previous.Readdirnames(1) // fails if the directory was deleted
+		previous.Close()
+		switched = dir.path
+		previousExists = previousExists || len(names) > 0
 	}
-	return nil
+	return switched, previousExists
 }
 
-func (d pinnedDir) replacedByOlder() bool {
-	current, err := os.Stat(d.handle.Name())
+func (d *pinnedDir) replacedByOlder() bool {
+	current, err := os.Stat(d.path)
 	if err != nil { // a missing directory has no data to protect, and an I/O error proves nothing
 		return false
 	}
@@ -109,8 +118,8 @@ func (d pinnedDir) replacedByOlder() bool {
 	return !d.is(current) && current.ModTime().Unix() < d.initial.ModTime().Unix()
 }
 
-func (d pinnedDir) is(current fs.FileInfo) bool {
-	pinned, err := d.handle.Stat() // an overlayfs copy-up may have changed its identity
+func (d *pinnedDir) is(current fs.FileInfo) bool {
+	pinned, err := d.handle.Load().Stat() // an overlayfs copy-up may have changed its identity
 	if err != nil {
 		pinned = d.initial
 	}

@@ -86,6 +86,8 @@ func NewWithoutFiles(t testing.TB, opt Options) *Server {
 	return s
 }
 
+// cleanUp ends the server. It also fails the test if the server ever found its files changed: a repair must never
+// run without an accident.
 func (s *Server) cleanUp() {
 	if s.t.Failed() {
 		if local := s.Local(); local != nil && s.ensemble != nil {
@@ -94,6 +96,9 @@ func (s *Server) cleanUp() {
 		s.t.Logf("end of the log of server %d:\n%s", s.ID, s.Log.Tail(200))
 	}
 	s.Kill()
+	if lines := s.Log.Lines(process.RepairWarning); len(lines) > 0 && !s.LosesFiles {
+		s.t.Errorf("server %d began an unexpected repair: %s", s.ID, lines[0])
+	}
 }
 
 // Start starts the server and waits until it serves. It does not wait for a member of

@@ -54,6 +54,9 @@ type Options struct {
 	// a tool. A DataDir has the same effect.
 	OnDisk bool
 
+	// LosesFiles means that the test may delete or replace the files of a running server.
+	LosesFiles bool
+
 	// Command runs the server in a child process, as "Command... zoo.cfg". See Self.
 	Command []string
 

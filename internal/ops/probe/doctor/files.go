@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
 	"paddock/internal/sys/memlimit"
@@ -33,8 +34,8 @@ func (s *server) repairAdvice() string {
 		return "First check with paddock status that the other voters have a leader and are ready without this one. " +
 			"Then stop this server, move its version-2 directories away and start it again to resync from the leader."
 	}
-	return "If the server is still running, save its data with paddock cli export. " +
-		"Then put the right files back, restore a backup, or see paddock log repair --help."
+	return "If the server is still running, do not stop it: it restores deleted files by itself, and paddock admin snapshot replaces damaged ones. " +
+		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help."
 }
 
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
@@ -103,6 +104,9 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 		case c.Err != nil:
 			e.fileError(s, level, "logs", c.Err)
 		case c.Gap != "" && i > 0 && src.Notes().RestoredBetween(checks[i-1].Last, c.First):
+		case c.Gap != "" && c.First-1 <= datadir.RepairedAt(e.fs, datadir.Files(s.cfg.DataDir)):
+			e.find(note, "logs", s, "a repair left a gap in the history before %s: %s", c.Path, c.Gap).
+				advise("The current data is complete, but undo cannot reach across the gap.")
 		case c.Gap != "" && !s.cfg.Distributed(): // a member has a gap after it has copied the leader's tree
 			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
 				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")
@@ -151,11 +155,14 @@ func (e *exam) checkEpochFiles(s *server, src *storage.Source, last proto.Zxid) 
 	switch err := cmp.Or(err1, err2); {
 	case err != nil:
 		e.fileError(s, failure, "epochs", err)
-	case accepted < max(current, logged):
+	case max(accepted, logged) < current:
 		e.find(failure, "epochs", s, "acceptedEpoch is %d, but currentEpoch is %d and the data ends in epoch %d", accepted, current, logged).
 			advise(s.repairAdvice())
 	case current < logged:
 		e.find(warning, "epochs", s, "currentEpoch is %d, but the data ends in epoch %d", current, logged).
 			advise("A crash can cause this. paddock corrects it at its next start. For Apache's server, write the later epoch into the file.")
+	case accepted < logged:
+		e.find(warning, "epochs", s, "acceptedEpoch is %d, but the data ends in epoch %d", accepted, logged).
+			advise("paddock corrects it at its next start. For Apache's server, write the later epoch into the file.")
 	}
 }

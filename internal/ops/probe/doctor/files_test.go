@@ -146,7 +146,7 @@ func TestLostLogs(t *testing.T) {
 
 func TestEpochFiles(t *testing.T) {
 	for _, tt := range []struct{ name, file, text, want string }{
-		{"accepted is behind", storage.AcceptedEpoch, "0", "error epochs .* acceptedEpoch is 0"},
+		{"accepted is behind", storage.AcceptedEpoch, "0", "warning epochs .* acceptedEpoch is 0"},
 		{"current is ahead", storage.CurrentEpoch, "9", "error epochs .* currentEpoch is 9"},
 		{"current is behind", storage.CurrentEpoch, "0", "warning epochs .* the data ends in epoch 2"},
 		{"empty", storage.CurrentEpoch, "", "error epochs .* not a number"},

@@ -19,6 +19,7 @@ import (
 func (e *exam) checkGivenUp(s *server) {
 	if d := s.diag; d != nil {
 		e.checkDigestStatus(s, d.DigestStatus)
+		e.checkRepairs(s, d.Repairs)
 	}
 	kept, err := e.kept(s)
 	if err != nil {
@@ -38,6 +39,16 @@ func (e *exam) checkGivenUp(s *server) {
 		e.unchecked(s, plain(err), "digests")
 	} else if s.diag == nil && s.cfg.Distributed() && s.cfg.DigestEnforced {
 		e.checkDigestStatus(s, status)
+	}
+}
+
+func (e *exam) checkRepairs(s *server, r storage.RepairStatus) {
+	switch {
+	case r.Failures > 1:
+		e.find(warning, "logs", s, "its data files were deleted or replaced, and it has failed to repair them %d times", r.Failures).
+			advise(`Keep the server running, because a restart can lose writes. Fix the error that its log shows after "cannot repair the data files".`)
+	case r.PreviousExists:
+		e.find(note, "logs", s, "its data directory was switched while it was running").advise(storage.AdviceSwitched + ".")
 	}
 }
 

@@ -15,6 +15,9 @@ import (
 	"time"
 )
 
+// RepairWarning is what paddock logs before it attempts a repair, and so before paddock_data_repairs_total rises.
+const RepairWarning = "data files were deleted or replaced"
+
 // Process is a child process that has been started.
 type Process struct {
 	cmd  *exec.Cmd

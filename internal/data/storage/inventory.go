@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"paddock/proto"
+)
+
+// An inventory tracks the files that this process has found or written, so that it can tell an operator's
+// changes from its own. The zero value is empty.
+type inventory struct {
+	mu       sync.Mutex
+	snapshot File            // the one that a restart would load
+	logs     []File          // those that it would replay, ascending
+	known    map[string]bool // by hexName; includes purged files, which a copy of the directory may still have
+}
+
+// add records a snapshot or log. It must be the newest of its kind.
+func (v *inventory) add(prefix string, f File) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.known == nil {
+		v.known = map[string]bool{}
+	}
+	v.known[hexName(prefix, f.Zxid)] = true
+	if prefix == logPrefix {
+		v.logs = append(v.logs, f)
+	} else if f.Usable {
+		v.snapshot = f
+	}
+	v.logs = Plan{Logs: v.logs}.From(v.snapshot.Zxid)
+}
+
+// dropLogs records that a restart no longer needs the logs that begin at or before z.
+func (v *inventory) dropLogs(z proto.Zxid) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.logs = slices.DeleteFunc(v.logs, func(f File) bool { return f.Zxid <= z })
+}
+
+func (v *inventory) needed() []File {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return append([]File{v.snapshot}, v.logs...)
+}
+
+func (v *inventory) knows(prefix string, f File) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.known[hexName(prefix, f.Zxid)]
+}
+
+// takeInventory lists the files after a recovery or a truncation.
+func (s *Store) takeInventory() error {
+	logs, snapshots, err := s.purgeable()
+	s.files.dropLogs(Latest)
+	for _, f := range snapshots {
+		s.files.add(snapPrefix, f)
+	}
+	for _, f := range logs {
+		if f.Ext == "" { // log.1.bak is the operator's to delete
+			s.files.add(logPrefix, f)
+		}
+	}
+	return err
+}
+
+// MissingFile returns the path of a file that a restart needs and that no longer exists, or "".
+// It must not run concurrently with a snapshot, Recover, Truncate or Supersede.
+func (s *Store) MissingFile() string {
+	for _, f := range s.files.needed() {
+		_, err := s.fs.Stat(f.Path)
+		if f.Path != "" && errors.Is(err, fs.ErrNotExist) {
+			return f.Path
+		}
+	}
+	return ""
+}
+
+// CheckOwnFiles returns an error if the newest snapshot or log comes from somewhere else, such as a restore.
+func (s *Store) CheckOwnFiles() error {
+	for _, kind := range []struct{ dir, prefix string }{{s.snapDir, snapPrefix}, {s.logDir, logPrefix}} {
+		files, _, err := s.list(kind.dir, kind.prefix)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		if n := len(files); n > 0 && !s.files.knows(kind.prefix, files[n-1]) {
+			return fmt.Errorf("this server did not write %s: restart it to load that data, or move that data away to keep the current data", files[n-1].Path)
+		}
+	}
+	return nil
+}

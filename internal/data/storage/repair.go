@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package storage
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"paddock/internal/data/datadir"
+	"paddock/proto"
+)
+
+// This file has the storage steps of a repair. replica.Snapshotter runs them.
+
+// RepairStatus describes a running server's repairs of its own files.
+type RepairStatus struct {
+	Count          int64 `json:"count,omitempty"`           // completed repairs
+	Failures       int   `json:"failures,omitempty"`        // consecutive failed attempts
+	PreviousExists bool  `json:"previous_exists,omitempty"` // the last directory switch left files behind
+}
+
+// AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.
+const AdviceSwitched = "The previous directory is now stale. To return to it, switch back while the server is running, or stop the server and copy the current data into it"
+
+// RecreateDirs creates any missing version-2 directory, and reports whether it did. It never creates dataDir
+// or dataLogDir, because an operator may be about to put a symlink there.
+func (s *Store) RecreateDirs() (created bool, err error) {
+	for _, dir := range []string{s.logDir, s.snapDir} {
+		if _, err := s.fs.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if _, err := s.fs.Stat(filepath.Dir(dir)); err != nil {
+			return created, err
+		}
+		if err := s.makeDir(dir); err != nil {
+			return created, err
+		}
+		created = true
+	}
+	return created, nil
+}
+
+// AbandonLog makes the next Append start a new file. It returns the last zxid that earlier files may contain.
+// Any goroutine may call it.
+func (s *Store) AbandonLog() (proto.Zxid, error) {
+	// A log that cannot be created would stop the server, which has the only current data.
+	for _, dir := range []string{s.logDir, s.snapDir} {
+		if err := s.probeDir(dir); err != nil {
+			return 0, err
+		}
+	}
+	s.txns.abandoned.Store(true)
+	return proto.Zxid(s.txns.appending.Load()), nil
+}
+
+// FinishRepair completes the directories once a new snapshot covers the logs up to abandoned.
+func (s *Store) FinishRepair(abandoned, snapshot proto.Zxid) error {
+	if err := s.trimCopiedLog(abandoned); err != nil {
+		return err
+	}
+	if err := s.RewriteMarkers(snapshot); err != nil {
+		return err
+	}
+	s.files.dropLogs(abandoned)
+	return nil
+}
+
+// trimCopiedLog truncates the last abandoned log after its last complete entry. A copy of a log that was being
+// written can end in the middle of an entry, which recovery accepts only in the newest log.
+func (s *Store) trimCopiedLog(abandoned proto.Zxid) error {
+	logs, _, err := s.logs()
+	logs = slices.DeleteFunc(logs, func(f File) bool { return f.Zxid > abandoned || f.Ext != "" })
+	if len(logs) == 0 {
+		return err
+	}
+	last := logs[len(logs)-1]
+	end, err := ReadLog(s.fs, last.Path, AnyLength, func(Entry) error { return nil })
+	_, corrupt := errors.AsType[*CorruptError](err)
+	switch {
+	case end.emptyFile, end.shortHeader:
+		return s.removeEach(s.logDir, []File{last})
+	case end.Torn != "", corrupt && end.Offset > 0:
+		return s.truncateFile(last.Path, end.Offset)
+	}
+	return err
+}
+
+// sinceRepair drops the snapshots from before the last repair. The logs that follow those may have a gap,
+// and zxids cannot reveal one at the end of an epoch.
+func (s *Store) sinceRepair(snapshots []File) []File {
+	repaired := datadir.RepairedAt(s.fs, s.snapDir)
+	i := slices.IndexFunc(snapshots, func(f File) bool { return f.Zxid == repaired })
+	return snapshots[max(i, 0):]
+}

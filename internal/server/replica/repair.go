@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replica
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"time"
+
+	"paddock/internal/data/storage"
+	"paddock/internal/sys/vfs"
+)
+
+// RepairOptions let a Snapshotter restore files that are deleted or replaced while the server runs
+// (docs/internals/decisions/0027-a-server-repairs-its-files.md).
+type RepairOptions struct {
+	Guard *vfs.DirGuard
+	// InDoubt reports whether the tree may be wrong. A snapshot would make that permanent.
+	InDoubt func() bool
+	// Reclaim restores the files that the store does not own, such as the directory lock.
+	Reclaim func() error
+}
+
+const (
+	defaultCheckInterval = 5 * time.Second
+	failedRepairPause    = time.Minute
+)
+
+var (
+	errInDoubt   = errors.New("the data in memory may be incomplete or incorrect")
+	errWiped     = errors.New("the server is stopping and has no snapshot, which counts as a deliberate wipe")
+	errUnapplied = errors.New("waiting for logged transactions to be committed")
+)
+
+// repairState belongs to the goroutine that writes snapshots.
+type repairState struct {
+	storage.RepairStatus
+	changed  string    // the file or directory that needs a repair, or ""
+	loggedAt time.Time // of the last failure that was logged
+}
+
+// EnableRepair starts the periodic check of the files.
+func (s *Snapshotter) EnableRepair(opt RepairOptions) { s.repairOpt.Store(&opt) }
+
+// RepairStatus returns the status after the last check.
+func (s *Snapshotter) RepairStatus() storage.RepairStatus {
+	return *cmp.Or(s.repairStatus.Load(), new(storage.RepairStatus))
+}
+
+// checkFiles repairs the data directories if a restart could not recover the tree from them. It returns the
+// delay until the next check. closing means that the log is closed, and that there will be no next check.
+func (s *Snapshotter) checkFiles(closing bool) time.Duration {
+	opt, r := s.repairOpt.Load(), &s.repairs
+	soon := min(time.Second, s.opt.CheckInterval)
+	if opt == nil || !s.busy.TryLock() {
+		return soon
+	}
+	defer s.busy.Unlock()
+	if !s.needsRepair(opt.Guard) {
+		return s.opt.CheckInterval
+	}
+	if r.Failures == 0 {
+		s.opt.Logger.Warn("data files were deleted or replaced while the server was running", "path", r.changed)
+	}
+	defer func() { s.repairStatus.Store(new(r.RepairStatus)) }()
+	costly, err := s.repair(opt, closing)
+	if err == nil {
+		s.opt.Logger.Info("data files repaired")
+		r.Count++
+		r.changed, r.Failures, r.loggedAt = "", 0, time.Time{}
+		return s.opt.CheckInterval
+	}
+	r.Failures++
+	if closing || time.Since(r.loggedAt) >= failedRepairPause {
+		r.loggedAt = time.Now()
+		s.opt.Logger.Error("cannot repair the data files: a restart can lose writes", "path", r.changed, "err", err)
+	}
+	// ErrNotExist means that the directory has changed again, so the next attempt is likely to succeed.
+	if costly && !errors.Is(err, fs.ErrNotExist) {
+		return failedRepairPause
+	}
+	return soon
+}
+
+// needsRepair reports whether a file or directory has changed since the last repair.
+func (s *Snapshotter) needsRepair(guard *vfs.DirGuard) bool {
+	if guard.Check() != nil || s.foreign {
+		return false
+	}
+	switched := s.followDirs(guard)
+	missing := s.store.MissingFile()
+	s.repairs.changed = cmp.Or(s.repairs.changed, switched, missing)
+	return s.repairs.changed != "" && s.applied() > 0
+}
+
+// followDirs returns a data directory that was switched since the last call, or "".
+func (s *Snapshotter) followDirs(guard *vfs.DirGuard) string {
+	dir, previousExists := guard.Follow()
+	if dir != "" {
+		s.repairs.PreviousExists = previousExists
+	}
+	if previousExists {
+		s.opt.Logger.Warn("the data directory was switched. "+storage.AdviceSwitched, "dir", dir)
+	}
+	return dir
+}
+
+// repair makes one attempt. costly reports whether it got as far as writing a snapshot.
+func (s *Snapshotter) repair(opt *RepairOptions, closing bool) (costly bool, err error) {
+	if opt.InDoubt() {
+		return false, errInDoubt
+	}
+	if _, newest, _ := s.store.LastSnapshot(); closing && newest == "" {
+		return false, errWiped
+	}
+	if err := s.store.CheckOwnFiles(); err != nil {
+		return false, err
+	}
+	if _, err := s.store.RecreateDirs(); err != nil {
+		return false, err
+	}
+	s.followDirs(opt.Guard) // a directory that was just created must not trigger another repair
+	if err := opt.Reclaim(); err != nil {
+		return false, err
+	}
+	abandoned, err := s.store.AbandonLog()
+	if err != nil {
+		return false, err
+	}
+	// A transaction that is logged but not yet applied would be in neither the snapshot nor the new log.
+	// A closed log gets no new file, so it cannot have that gap.
+	if !closing && !s.awaitApplied(abandoned) {
+		return false, errUnapplied
+	}
+	// An exact snapshot needs no log, which an observer may not keep.
+	_, zxid, err := s.take(s.tree.ExactSnapshot, nil)
+	if err != nil {
+		return true, err
+	}
+	err = s.store.FinishRepair(abandoned, zxid)
+	s.store.NoteReach(time.Now()) // expire retries a failure
+	return true, err
+}
