@@ -5,7 +5,7 @@ package config
 // laterTable returns the keys that are accepted with a warning: their feature is not built yet, or does not apply.
 func laterTable() []section {
 	return []section{
-		{title: "Diagnosis", fate: notYet, why: "not built yet", rows: []row{
+		{title: "Diagnosis", fate: notYet, why: "there is no pause monitor or path statistics log", rows: []row{
 			{key: "jvm.pause.monitor", kind: boolean, spell: fileOnly, def: "false", doc: "Report pauses of the process."},
 			{key: "jvm.pause.info-threshold.ms", kind: number, spell: fileOnly, def: "1000", doc: "Shortest pause to log."},
 			{key: "jvm.pause.warn-threshold.ms", kind: number, spell: fileOnly, def: "10000", doc: "Shortest pause to warn about."},
