@@ -57,7 +57,7 @@ func (e *exam) addFile(file string) {
 		Base: image.DefaultsFor(e.Environ, file), BaseName: "environment"})
 	for _, w := range cfg.Warnings {
 		if !slices.ContainsFunc(quietWarnings, func(part string) bool { return strings.Contains(w, part) }) {
-			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct the setting. It takes effect at the next start.")
+			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct or remove the setting. It takes effect at the next start.")
 		}
 	}
 	problems, _ := errors.AsType[config.Problems](err)
