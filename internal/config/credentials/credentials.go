@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 
 	"paddock/internal/config"
 	"paddock/internal/security/acl"
@@ -22,6 +23,7 @@ type Set struct {
 
 	Authority *acl.Authority
 	Clients   Certs // nil if no client port speaks TLS
+	Logins    Certs // verifies x509 logins on the admin server; may be nil or the same as Clients
 	SASL      sasl.Policy
 	Members   Members
 }
@@ -57,6 +59,9 @@ func Load(cfg *config.Config, security Security, log *slog.Logger) (c *Set, refu
 		c.Admin.Err = errors.New("admin.enableServer is false, so its stores are not loaded")
 	} else if set.ForceHTTPS || set.PortUnification {
 		c.Admin.Certs, c.Admin.Err = security.LoadCerts(adminTLS(cfg), log)
+		if set.NeedClientAuth && c.Admin.Err == nil {
+			c.Logins, c.Admin.Err = loadLoginCerts(cfg, c.Clients, security, log)
+		}
 	}
 	if _, secure := cfg.MetricsAddrs(); secure != "" {
 		c.Metrics.Certs, c.Metrics.Err = security.LoadCerts(cfg.Metrics.TLS(), log)
@@ -77,9 +82,22 @@ func adminTLS(cfg *config.Config) tlsconf.Settings {
 	return stores
 }
 
+// loadLoginCerts returns the clients' trust store, or nil if there is none. As in Apache's server, it applies to
+// x509 logins even if no client port asks for certificates.
+func loadLoginCerts(cfg *config.Config, clients Certs, security Security, log *slog.Logger) (Certs, error) {
+	set, trust := cfg.TLS, cfg.TLS.ClientCertStores().Trust
+	if clients != nil && !strings.EqualFold(set.ClientAuth, "none") {
+		return clients, nil
+	}
+	if trust.Location == "" {
+		return nil, nil
+	}
+	return security.LoadCerts(tlsconf.Settings{TrustStore: trust.Store, Reload: set.Reload, CRL: set.CRL, OCSP: set.OCSP}, log)
+}
+
 // Close ends the reloads of stores and the renewals of tickets.
 func (c *Set) Close() {
-	for _, certs := range []Certs{c.Clients, c.Admin.Certs, c.Metrics.Certs} {
+	for _, certs := range []Certs{c.Clients, c.Logins, c.Admin.Certs, c.Metrics.Certs} {
 		if certs != nil {
 			certs.Close()
 		}

@@ -92,7 +92,7 @@ func (s *Server) identify(r *http.Request) (c access.Caller) {
 	}
 	var ids []acl.ID
 	if scheme == acl.X509 && len(chain) > 0 {
-		ids = authority.WithCertificate(chain[0], nil)
+		ids = s.certificateIDs(r, chain)
 	}
 	if ids, outcome := authority.Authenticate(scheme, credentials, address, ids); outcome == acl.Granted {
 		c.Claimed = ids
@@ -101,6 +101,20 @@ func (s *Server) identify(r *http.Request) (c access.Caller) {
 		c.Client = append(c.Client, c.Claimed...)
 	}
 	return c
+}
+
+// certificateIDs returns the identities of an x509 login, or nil if the certificate is rejected.
+func (s *Server) certificateIDs(r *http.Request, chain []*x509.Certificate) []acl.ID {
+	stores, peer := s.zk.Credentials(), httpport.Conn(r).RemoteAddr()
+	if !stores.Admin.Certs.AcceptsClient(r.Context(), chain, peer) { // a keep-alive connection can outlast a revocation
+		return nil
+	}
+	ids := s.zk.Authority().WithCertificate(chain[0], nil)
+	listed := slices.ContainsFunc(ids, func(id acl.ID) bool { return slices.Contains(s.cfg.Admin.Operators, id) })
+	if listed || stores.Logins == nil || stores.Logins.AcceptsClient(r.Context(), chain, peer) {
+		return ids
+	}
+	return nil
 }
 
 func parseAuthorization(header string) (scheme string, credentials []byte, ok bool) {

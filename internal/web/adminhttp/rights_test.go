@@ -348,7 +348,7 @@ func TestClientPortsCertificateCounts(t *testing.T) {
 				must(t, err)
 				byCertificate := request{path: snapshot.path, auth: "x509"}
 				as(clients, "billing").want(byCertificate, 200, "ZKSN")
-				as(servers, "billing").want(byCertificate, 403, "")
+				as(servers, "billing").want(byCertificate, 401, "")
 				as(servers, "backup").want(byCertificate, 200, "ZKSN")
 			})
 		})
