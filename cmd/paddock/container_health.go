@@ -16,6 +16,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/container/image"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/probe/words"
 )
 
@@ -79,5 +80,8 @@ func containerPorts() (plain, secure string, err error) {
 	}
 	src.Base = setup.Defaults()
 	cfg, err := shellenv.LoadConfig(src)
+	if note, _ := datadir.ReadServerNote(cfg.DataDir); note.Addr+note.SecureAddr != "" {
+		return note.Addr, note.SecureAddr, err // after a reconfig, they may differ from the configured ones
+	}
 	return cfg.ClientAddr, cfg.Secure.Addr, err
 }

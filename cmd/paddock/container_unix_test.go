@@ -17,6 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"paddock/internal/data/datadir"
+	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testport"
@@ -107,6 +109,31 @@ func TestMemberWithoutALeaderIsHealthy(t *testing.T) {
 	b.start("paddock", "container")
 	servertest.Await(t, "the port", func() bool { return strings.Contains(b.log(), "listening;") })
 	b.expect(0, "not-ready", "paddock", "container", "health")
+}
+
+func TestToolsAfterAReconfigToTLSOnly(t *testing.T) {
+	t.Parallel()
+	ca := certtest.NewCA(t)
+	keys, trust := ca.Issue("server").KeyStore(certtest.PEM), ca.TrustStore(certtest.PEM)
+	plain, secure := fmt.Sprint("127.0.0.1:", testport.Free(t)), fmt.Sprint("127.0.0.1:", testport.Free(t))
+	line := fmt.Sprintf("server.1=127.0.0.1:%d:%d;", testport.Free(t), testport.Free(t))
+	b := newBox(t, "ZOO_SERVERS="+line+plain+";"+secure, "ZOO_STANDALONE_ENABLED=false", "ZOO_4LW_COMMANDS_WHITELIST=*",
+		"ZOO_CFG_EXTRA=reconfigEnabled=true skipACL=yes ssl.keyStore.location="+keys+" ssl.trustStore.location="+trust)
+	b.start("paddock", "container")
+	servertest.Await(t, "a leader", func() bool { return process.Mode(plain) == "leader" })
+	b.expect(0, "Committed", "paddock", "cli", "-server", secure, "-tls-keystore", keys, "-tls-truststore", trust,
+		"reconfig", "-add", line+";"+secure)
+	servertest.Await(t, "a note with only the TLS port", func() bool {
+		note, _ := datadir.ReadServerNote(b.dir + "/data")
+		return note.Addr == "" && note.SecureAddr == secure
+	})
+
+	b.expect(0, "", "paddock", "container", "health")
+	b.expect(0, "clientPort=0", "paddock", "admin", "settings", "clientPort", "--admin", b.admin)
+	withTLS := func(args ...string) []string { return append(args, "--tls-keystore", keys, "--tls-truststore", trust) }
+	b.expect(0, secure+"  ready", withTLS("paddock", "status", secure)...)
+	b.expect(0, "", withTLS("paddock", "backup", "--from", b.dir+"/zoo.cfg", t.TempDir())...)
+	b.expect(0, "0 errors", withTLS("paddock", "doctor", b.dir+"/zoo.cfg", "--skip", "disk")...)
 }
 
 func TestNotReadyWithoutAClientPort(t *testing.T) {

@@ -4,6 +4,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -187,11 +188,17 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 		return err
 	}
 	self, member := c.Member(d.sid)
-	data = pointTo(abs, data, self)
-	if member && self.Client == nil && d.client != nil {
+	// A line without a client part keeps the ports of the previous line. Any other line replaces them.
+	keepsPorts := member && self.Client == nil && self.Secure == nil
+	replaced := self
+	if member && !keepsPorts {
+		replaced.Client, replaced.Secure = cmp.Or(self.Client, d.client), cmp.Or(self.Secure, d.secure)
+	}
+	data = pointTo(abs, data, replaced)
+	if keepsPorts && d.client != nil {
 		data = restoreClientAddr(data, "clientPort", *d.client)
 	}
-	if member && self.Secure == nil && d.secure != nil {
+	if keepsPorts && d.secure != nil {
 		data = restoreClientAddr(data, "secureClientPort", *d.secure)
 	}
 	// This preserves the effect of 0.0.0.0 in the server's own line, which now has a host name.

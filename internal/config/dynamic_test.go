@@ -498,6 +498,28 @@ func TestClientPortComesBack(t *testing.T) {
 	}
 }
 
+// The main file may repeat a port of the server's line. Removing the port must remove that key too.
+func TestRemovedPortLeavesTheMainFile(t *testing.T) {
+	for ports, want := range map[string][2]string{";;2281": {"", ":2281"}, ";2181": {":2181", ""}, "": {":2181", ":2281"}} {
+		dir := t.TempDir()
+		file := write(t, filepath.Join(dir, "zoo.cfg"), "dataDir="+filepath.ToSlash(dir)+"\ninitLimit=5\nsyncLimit=5\nreconfigEnabled=true\n"+
+			"ssl.keyStore.location=key.pem\nclientPort=2181\nsecureClientPort=2281\nserver.1=a:1:2;2181;2281\nserver.2=b:1:2\n")
+		write(t, filepath.Join(dir, "myid"), "1\n")
+		c, err1 := Load(Source{File: file})
+		next, err2 := quorum.Parse("server.1=a:1:2" + ports + "\nserver.2=b:1:2\nversion=1")
+		if err := errors.Join(err1, err2); err != nil {
+			t.Fatal(err)
+		}
+		if err := NewDynamic(c, vfs.OS).Committed(next); err != nil {
+			t.Fatal(err)
+		}
+		c, err := Load(Source{File: file})
+		if got := [2]string{c.ClientAddr, c.Secure.Addr}; err != nil || got != want {
+			t.Errorf("after %q the addresses are %q, want %q, %v", ports, got, want, err)
+		}
+	}
+}
+
 // A server that stopped while it was to become a member starts again: where one grows
 // to three, those that are left would have no quorum without it.
 func TestToBecomeAMember(t *testing.T) {

@@ -309,6 +309,10 @@ func (l *loader) checkSelf() {
 	c.Ensemble.Observer = self.Observer
 	l.ownSecurePort(self)
 	if self.Client == nil {
+		if self.Secure != nil && c.ClientAddr != "" {
+			l.warn("%s: clientPort=%d accepts plaintext clients, although server.%d names only a TLS port: "+
+				"remove clientPort and clientPortAddress, or add the port to that line", c.Given["clientPort"].Origin, c.ClientPort, self.ID)
+		}
 		return
 	}
 	if c.ClientAddr != "" && l.chosen["clientPort"].rank != rankFlag && !sameClient(c.ClientPortAddress, c.ClientPort, *self.Client) {

@@ -44,3 +44,20 @@ func TestSecurePort(t *testing.T) {
 		})
 	}
 }
+
+func TestClientPortBesideATLSOnlyLine(t *testing.T) {
+	for lines, want := range map[string]bool{
+		";;2281\nclientPort=2181":      true,
+		";;2281":                       false,
+		";2181;2281\nclientPort=2181":  false,
+		";2181\nsecureClientPort=2281": false,
+	} {
+		c, _, err := load(t, "ssl.keyStore.location=key.pem\nserver.1=127.0.0.1:1:2"+lines, func(s *Source) {
+			write(t, filepath.Join(filepath.Dir(s.File), "myid"), "1")
+		})
+		warned := strings.Contains(strings.Join(c.Warnings, "\n"), "clientPort=2181 accepts plaintext clients")
+		if err != nil || warned != want {
+			t.Errorf("%q: error %v, warnings %q", lines, err, c.Warnings)
+		}
+	}
+}

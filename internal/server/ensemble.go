@@ -83,6 +83,7 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 	if err := s.keepMembers(&opt, opts, start); err != nil {
 		return err
 	}
+	s.ports.line, _ = e.Members.Member(e.ServerID)
 	opt.ClientPort, opt.Oracle = s.moveClientPorts, e.OraclePath
 	opt.MinVoters = 2
 	if !e.StandaloneEnabled || e.DesiredMembers != nil {

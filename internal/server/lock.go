@@ -8,6 +8,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
@@ -83,7 +84,7 @@ func (s *Server) postNote() {
 		}
 		return addr.String()
 	}
-	withdraw := datadir.ServerNote{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post()
-	unlock := s.unlock
+	s.withdrawNote = sync.OnceFunc(datadir.ServerNote{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post())
+	withdraw, unlock := s.withdrawNote, s.unlock
 	s.unlock = func() { withdraw(); unlock() }
 }

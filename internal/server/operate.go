@@ -36,11 +36,12 @@ func (s *Server) Access() access.Rule {
 // AsClient reports whether a client port would accept a connection from peer, and returns the
 // identities that its certificate would get there. chain is empty, or peer has proved that it holds the key.
 func (s *Server) AsClient(ctx context.Context, chain []*x509.Certificate, peer net.Addr) (ids []acl.ID, connects bool) {
-	if s.credentials.Clients != nil && s.credentials.Clients.AcceptsClient(ctx, chain, peer) {
+	speaksTLS := s.SecureClientAddr() != nil || s.cfg.Secure.Unified
+	if speaksTLS && s.credentials.Clients != nil && s.credentials.Clients.AcceptsClient(ctx, chain, peer) {
 		return s.credentials.Authority.WithCertificate(chain[0], nil), true
 	}
 	optional := strings.EqualFold(s.cfg.TLS.ClientAuth, "want") || strings.EqualFold(s.cfg.TLS.ClientAuth, "none")
-	return nil, s.ports.plain.ln != nil || s.ports.secure.ln != nil && optional
+	return nil, s.ClientAddr() != nil || s.SecureClientAddr() != nil && optional
 }
 
 // Backup writes a snapshot that shows exactly one zxid, and opens it. It also returns the ACLs in it.

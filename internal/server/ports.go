@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"paddock/internal/config"
@@ -20,15 +21,17 @@ import (
 type clientPorts struct {
 	plain, secure clientPort
 	counts        conn.Counts
+	line          quorum.Member // this server's last known line; moveClientPorts owns it after the start
 }
 
 type clientPort struct {
 	*conn.Server              // nil until the data is loaded
 	ln           net.Listener // as opened at the start
+	closed       atomic.Bool  // by a reconfig
 }
 
 func (p *clientPort) addr() net.Addr {
-	if p.Server == nil {
+	if p.Server == nil || p.closed.Load() {
 		return nil
 	}
 	return p.Addr()
@@ -137,25 +140,59 @@ func (s *Server) serveClients(closeTimeout time.Duration) {
 	}
 }
 
-// ClientAddr returns the address of the client port, or nil if none is configured.
+// ClientAddr returns the address of the client port, or nil if none is open.
 func (s *Server) ClientAddr() net.Addr { return s.ports.plain.addr() }
 
-// SecureClientAddr returns the address of the TLS port, or nil if none is configured.
+// SecureClientAddr returns the address of the TLS port, or nil if none is open.
 func (s *Server) SecureClientAddr() net.Addr { return s.ports.secure.addr() }
 
-// moveClientPorts moves the ports to the addresses in the server's new line. It returns false
+// moveClientPorts moves or closes the ports to match the server's new line. It returns false
 // if a move fails, and that port stays where it was.
 func (s *Server) moveClientPorts(to quorum.Member) bool {
 	<-s.wired
-	plain, secure := s.movePort(s.ports.plain.Server, to.Client), s.movePort(s.ports.secure.Server, to.Secure)
+	c := &s.ports
+	switch { // close first, because the other port may move to the freed address
+	case !s.cfg.Ensemble.ReconfigEnabled: // the line comes from another member's list, which may be outdated
+	case to.Client == nil && to.Secure != nil && c.line.Client != nil:
+		s.closePort(&c.plain, &c.secure)
+	case to.Secure == nil && to.Client != nil && c.line.Secure != nil:
+		s.closePort(&c.secure, &c.plain)
+	case to.Client == nil && to.Secure != nil && c.plain.addr() != nil:
+		s.log.Warn("the membership names only a TLS port, but the plaintext port stays open: remove clientPort and restart", "address", c.plain.addr())
+	}
+	c.line = to
+	plain, secure := s.movePort(&c.plain, to.Client), s.movePort(&c.secure, to.Secure)
+	if s.withdrawNote != nil {
+		s.withdrawNote()
+		s.postNote()
+	}
 	return plain && secure
 }
 
-func (s *Server) movePort(port *conn.Server, to *quorum.HostPort) bool {
+// closePort closes a port and its connections, unless that would leave the server unreachable. Sessions survive.
+func (s *Server) closePort(port, other *clientPort) {
+	addr := port.addr()
+	if addr == nil {
+		return
+	}
+	if s.cfg.Ensemble.DesiredMembers != nil {
+		s.log.Warn("remove this client port from the server list (ZOO_SERVERS) too, or a restart reopens it", "address", addr)
+	}
+	if other.addr() == nil {
+		s.log.Warn("the membership removes the only open client port, which stays open until the next start", "address", addr)
+		return
+	}
+	port.closed.Store(true)
+	port.StopAccepting()
+	port.Each((*pipeline.Client).Disconnect)
+	s.log.Info("closed a client port that the membership no longer names", "address", addr)
+}
+
+func (s *Server) movePort(port *clientPort, to *quorum.HostPort) bool {
 	if to == nil {
 		return true
 	}
-	if port == nil {
+	if port.addr() == nil {
 		s.log.Warn("the membership gives this server a further client port, which opens at the next start", "address", to)
 		return true
 	}

@@ -118,8 +118,9 @@ type Server struct {
 	closed      sync.Once
 	err         error
 
-	inForce  inForce
-	stopping atomic.Bool // Shutdown has begun
+	inForce      inForce
+	stopping     atomic.Bool // Shutdown has begun
+	withdrawNote func()      // nil before postNote; moveClientPorts owns it after the start
 }
 
 // New starts a server. A single server is serving clients when New returns. A member of an

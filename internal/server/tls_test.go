@@ -262,15 +262,13 @@ func TestTLSPortsOfAnEnsemble(t *testing.T) {
 		admin, sid := mustLogin(t, addr(followers[0]), certified(ca, "admin")), followers[1]
 		line, _, _ := strings.Cut(c.Members[sid-1], ";")
 		moved := fmt.Sprintf("127.0.0.1:%d", freePort(t))
-		for _, ports := range []string{";;" + moved, ";" + c.Addr(sid)} { // a line without a TLS port leaves it as it is
-			text, _, err := admin.Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{line + ports}, Version: -1})
-			c.must(err)
-			c.with(ports, func(has string) bool { return has == string(text) })
-			c.await("the TLS port at its new address", func() bool { return addr(sid) == moved })
-			c.Stop(sid)
-			c.Start(sid)
-			c.Leader()
-			mustLogin(t, moved, certified(ca, "app"))
-		}
+		text, _, err := admin.Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{line + ";;" + moved}, Version: -1})
+		c.must(err)
+		c.with(moved, func(has string) bool { return has == string(text) })
+		c.await("the TLS port at its new address", func() bool { return addr(sid) == moved })
+		c.Stop(sid)
+		c.Start(sid)
+		c.Leader()
+		mustLogin(t, moved, certified(ca, "app"))
 	})
 }

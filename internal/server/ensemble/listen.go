@@ -83,8 +83,10 @@ type clientPort struct {
 	pending atomic.Bool // a move is in progress or has failed; the next membership tries again
 }
 
-// changed reports whether a member's line gives a port a new address.
-func changed(was, is *quorum.HostPort) bool { return is != nil && (was == nil || *is != *was) }
+// changed reports whether a member's line adds, moves or removes a port.
+func changed(was, is *quorum.HostPort) bool {
+	return was != is && (was == nil || is == nil || *is != *was)
+}
 
 // move goes to the address of the newest membership. It may wait for a name server.
 func (c *clientPort) move(n *node) {

@@ -72,7 +72,7 @@ type Options struct {
 	// DesiredMembers saves the state of the list in the same way. It is needed with State.Managed.
 	DesiredMembers func(quorum.DesiredMembers) error
 
-	// ClientPort, if not nil, moves the client ports to the addresses in a new membership. Calls
+	// ClientPort, if not nil, moves or closes the client ports to match a new membership. Calls
 	// do not overlap. If it returns false, the next membership calls it again.
 	ClientPort func(to quorum.Member) (served bool)
 

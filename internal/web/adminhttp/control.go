@@ -223,9 +223,9 @@ func (s *Server) settings(x exchange) error {
 	if level := s.level.Level(); level != s.cfg.Logs.Level {
 		replace("log.level", level.String(), "PUT /loglevel")
 	}
-	port := func(key string, configured int, addr net.Addr) { // a reconfig moves it, and 0 is any
-		if a, ok := addr.(*net.TCPAddr); ok && a.Port != configured {
-			replace(key, strconv.Itoa(a.Port), config.Derived)
+	port := func(key string, configured int, addr net.Addr) { // a reconfig moves or closes it, and 0 is any
+		if portOf(addr) != configured && (addr != nil || s.cfg.Ensemble.ReconfigEnabled) {
+			replace(key, strconv.Itoa(portOf(addr)), config.Derived)
 		}
 	}
 	port("clientPort", s.cfg.ClientPort, s.zk.ClientAddr())
