@@ -47,6 +47,17 @@ func TestChinesePage(t *testing.T) {
 	withDefaultPorts(t, func(s *shell) { must(t, s.follow(read(t, chinesePage))) })
 }
 
+func TestChinesePageHasTheProductionConfiguration(t *testing.T) {
+	block := regexp.MustCompile("(?m)^```properties\n[^`]*^server[.]1=[^`]*")
+	english, chinese := block.FindString(read(t, "docs/operate/production.md")), block.FindString(read(t, chinesePage))
+	if chinese != english {
+		t.Errorf("the Chinese page has\n%s\nwant\n%s", chinese, english)
+	}
+	if !strings.Contains(english, "\nadmin.operatorsOnly=true\n") {
+		t.Errorf("the production configuration leaves the admin server open:\n%s", english)
+	}
+}
+
 // checkAuthor looks for the deletion in History, with the token in the console's link.
 func checkAuthor(t *testing.T, link string) {
 	base, token, _ := strings.Cut(link, "?token=")
