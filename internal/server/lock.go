@@ -8,7 +8,6 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
@@ -37,6 +36,9 @@ func (s *Server) failOnceStarted(err error) {
 
 // reclaimDirs restores the locks and the server's identity during a repair.
 func (s *Server) reclaimDirs() error {
+	if !s.onRealDisk {
+		return nil
+	}
 	s.unlock() // the lock files may still be the same, and cannot be locked twice
 	s.unlock = func() {}
 	if err := s.lockDirs(dirlock.Lock); err != nil {
@@ -73,7 +75,7 @@ func (s *Server) lockDirs(lock func(dir string) (unlock func(), err error)) erro
 
 // postNote tells the tools that get only the data directory where the logs and the server are.
 func (s *Server) postNote() {
-	if s.dirGuard.Check() != nil { // a mount during the load; the guard stops the server
+	if !s.onRealDisk || s.dirGuard.Check() != nil { // after a late mount, the guard stops the server
 		return
 	}
 	text := func(addr net.Addr) string {
@@ -84,7 +86,8 @@ func (s *Server) postNote() {
 		}
 		return addr.String()
 	}
-	s.withdrawNote = sync.OnceFunc(datadir.ServerNote{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post())
-	withdraw, unlock := s.withdrawNote, s.unlock
-	s.unlock = func() { withdraw(); unlock() }
+	s.noteMu.Lock()
+	defer s.noteMu.Unlock()
+	s.withdrawNote()
+	s.withdrawNote = datadir.ServerNote{DataDir: s.cfg.DataDir, LogDir: s.cfg.DataLogDir, Addr: text(s.ClientAddr()), SecureAddr: text(s.SecureClientAddr())}.Post()
 }

@@ -162,10 +162,7 @@ func (s *Server) moveClientPorts(to quorum.Member) bool {
 	}
 	c.line = to
 	plain, secure := s.movePort(&c.plain, to.Client), s.movePort(&c.secure, to.Secure)
-	if s.withdrawNote != nil {
-		s.withdrawNote()
-		s.postNote()
-	}
+	s.postNote()
 	return plain && secure
 }
 

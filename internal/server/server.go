@@ -114,13 +114,16 @@ type Server struct {
 	memory      *memoryMonitor
 	meters      meter.Set
 	dirGuard    *vfs.DirGuard
+	onRealDisk  bool // a test's file system needs no lock
 	unlock      func()
 	closed      sync.Once
 	err         error
 
-	inForce      inForce
-	stopping     atomic.Bool // Shutdown has begun
-	withdrawNote func()      // nil before postNote; moveClientPorts owns it after the start
+	inForce  inForce
+	stopping atomic.Bool // Shutdown has begun
+
+	noteMu       sync.Mutex // a repair and a reconfig both call postNote
+	withdrawNote func()
 }
 
 // New starts a server. A single server is serving clients when New returns. A member of an
@@ -171,8 +174,8 @@ func (s *Server) start(opt Options) (err error) {
 	pipeOptions.MemoryShort = s.memory.alarm
 	pipeOptions.SASL = s.credentials.SASL
 	s.dirGuard = cmp.Or(opt.DirGuard, new(vfs.DirGuard))
-	own := opt.FS == nil // a test's file system needs no lock
-	if own {
+	s.onRealDisk = opt.FS == nil
+	if s.onRealDisk {
 		opt.FS = s.dirGuard.Wrap(vfs.OS)
 	}
 	opt.FS = vfs.WithoutDirSync(opt.FS, func(dir string, err error) {
@@ -184,14 +187,14 @@ func (s *Server) start(opt Options) (err error) {
 	if s.store, err = storage.Open(storeOptions); err != nil {
 		return err
 	}
-	s.unlock = func() {}
+	s.unlock, s.withdrawNote = func() {}, func() {}
 	defer func() {
 		if err != nil {
 			s.unlock()
 			s.dirGuard.Close()
 		}
 	}()
-	if own {
+	if s.onRealDisk {
 		if err := s.claimDirs(); err != nil {
 			return err
 		}
@@ -225,12 +228,8 @@ func (s *Server) start(opt Options) (err error) {
 		return err
 	}
 	s.serveClients(opt.CloseTimeout)
-	repair := replica.RepairOptions{Guard: s.dirGuard, InDoubt: s.treeInDoubt, Reclaim: func() error { return nil }}
-	if own {
-		s.postNote()
-		repair.Reclaim = s.reclaimDirs
-	}
-	s.snapshotter.EnableRepair(repair)
+	s.postNote()
+	s.snapshotter.EnableRepair(replica.RepairOptions{Guard: s.dirGuard, InDoubt: s.treeInDoubt, Reclaim: s.reclaimDirs})
 	return nil
 }
 
@@ -366,6 +365,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.ports.release()
 		s.memory.close()
 		s.tree.Close()
+		s.withdrawNote()
 		s.unlock()
 		s.dirGuard.Close()
 	})
