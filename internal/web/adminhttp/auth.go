@@ -111,7 +111,7 @@ func (s *Server) certificateIDs(r *http.Request, chain []*x509.Certificate) []ac
 	}
 	ids := s.zk.Authority().WithCertificate(chain[0], nil)
 	listed := slices.ContainsFunc(ids, func(id acl.ID) bool { return slices.Contains(s.cfg.Admin.Operators, id) })
-	if listed || stores.Logins == nil || stores.Logins.AcceptsClient(r.Context(), chain, peer) {
+	if listed || (stores.Logins != nil && stores.Logins.AcceptsClient(r.Context(), chain, peer)) {
 		return ids
 	}
 	return nil

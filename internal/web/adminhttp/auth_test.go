@@ -4,6 +4,7 @@ package adminhttp
 
 import (
 	"crypto/x509"
+	"maps"
 	"net/netip"
 	"testing"
 	"time"
@@ -115,6 +116,9 @@ func TestHTTPS(t *testing.T) {
 				set["admin.needClientAuth"] = "true"
 				s = start(t, set)
 				operator := ca.Issue("operator", certtest.Hosts("elsewhere.invalid"))
+				secured(*s, operator).want(asCertificate, 401, "") // no client trust store
+				maps.Copy(set, ca.PairKeys("ssl.", ca.Issue("server")))
+				s = start(t, set)
 				s.protect(proto.PermAll, "x509", operator.Leaf.Subject.String())
 				secured(*s, operator).want(asCertificate, 200, "ZKSN")
 				secured(*s, ca.Issue("other")).want(asCertificate, 403, "")
