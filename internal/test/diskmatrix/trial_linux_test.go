@@ -131,6 +131,7 @@ func (tr *trial) mountLate() {
 		tr.run(tr.running, s)
 		if !tr.refuses {
 			tr.await("a server to notice its disk", stale.Exited)
+			tr.supervise(3*time.Second, tr.serving) // it may join the members that still have stale files
 		}
 	}
 	tr.write()
