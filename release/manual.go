@@ -113,7 +113,7 @@ func (r *release) manPages(program string, command []string, short string) ([]fi
 // sections maps cobra's headings to those of a man page.
 var sections = map[string]string{
 	"Usage:": "SYNOPSIS", "Aliases:": "ALIASES", "Examples:": "EXAMPLES", "Available Commands:": "COMMANDS",
-	"Flags:": "OPTIONS", "Global Flags:": "OPTIONS",
+	"Flags:": "OPTIONS", "Global Flags:": "OPTIONS", "TLS Flags:": "OPTIONS", "Login Flags:": "OPTIONS",
 }
 
 var (
@@ -133,6 +133,8 @@ func (r *release) manPage(name, short, help string, related []string) string {
 			text[section] += ".PP\n"
 		case m != nil && (section == "OPTIONS" || section == "COMMANDS"):
 			text[section] += fmt.Sprintf(".TP\n\\fB%s\\fR\n\\&%s\n", roff.Replace(m[1]+m[3]), roff.Replace(m[2]+m[4]))
+		case section == "OPTIONS": // a wrapped description continues
+			text[section] += `\&` + roff.Replace(strings.TrimSpace(line)) + "\n"
 		case line[0] == ' ' || line[0] == '\t':
 			text[section] += ".nf\n" + roff.Replace(line) + "\n.fi\n"
 		default:

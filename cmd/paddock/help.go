@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -18,6 +19,7 @@ import (
 // extendHelp lets paddock help explain the commands of the shell too, and answer an unknown word briefly.
 // As with cobra's own help, the status is always 0.
 func extendHelp(root *cobra.Command) {
+	root.SetHelpFunc(printHelp)
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"})
 	ofCommand := help.Run
@@ -34,6 +36,31 @@ func extendHelp(root *cobra.Command) {
 			ofCommand(c, args)
 		}
 	}
+}
+
+// printHelp prints cobra's help with the flags grouped and wrapped. It avoids a template; see asksForVersion.
+func printHelp(cmd *cobra.Command, _ []string) {
+	const width = 100
+	var general, tls, login pflag.FlagSet
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		switch f.Name {
+		case "tls", "tls-cert", "tls-keystore", "tls-keystore-password-file", "tls-truststore", "tls-truststore-password-file":
+			tls.AddFlag(f)
+		case "auth", "jaas", "kerberos", "keytab", "principal", "sasl-password-file", "sasl-user", "server-principal":
+			login.AddFlag(f)
+		default:
+			general.AddFlag(f)
+		}
+	})
+	flags := general.FlagUsagesWrapped(width)
+	if tls.HasFlags() {
+		flags += "\nTLS Flags:\n" + tls.FlagUsagesWrapped(width)
+	}
+	if login.HasFlags() {
+		flags += "\nLogin Flags:\n" + login.FlagUsagesWrapped(width)
+	}
+	usage := strings.Replace(cmd.UsageString(), cmd.LocalFlags().FlagUsages(), flags, 1)
+	fmt.Fprintf(cmd.OutOrStdout(), "%s\n\n%s", strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)), usage)
 }
 
 // isGroup reports whether the first argument of cmd can only be a subcommand.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -21,6 +22,32 @@ func TestUsualWaysToHelp(t *testing.T) {
 	} {
 		if out, err := paddock(strings.Fields(row.line)...).Output(); err != nil || !strings.Contains(string(out), row.says) {
 			t.Errorf("%s: %v and %q", row.line, err, out)
+		}
+	}
+}
+
+func TestHelpGroupsAndWrapsFlags(t *testing.T) {
+	t.Parallel()
+	out, err := paddock("undo", "--help").Output()
+	must(t, err)
+	_, flags, _ := strings.Cut(string(out), "\n\nFlags:\n")
+	general, rest, _ := strings.Cut(flags, "\nTLS Flags:\n")
+	tls, login, _ := strings.Cut(rest, "\nLogin Flags:\n")
+	for option, group := range map[string]string{
+		"-n, --dry-run  ": general, "--from SOURCE  ": general,
+		"--tls  ": tls, "--tls-keystore FILE  ": tls,
+		"--auth SCHEME:DATA  ": login, "--kerberos  ": login,
+	} {
+		if !strings.Contains(group, option) || strings.Count(flags, option) != 1 {
+			t.Errorf("want %q once, in its group:\n%s", option, out)
+		}
+	}
+	if stray := regexp.MustCompile(`(?m)^ {6}--(tls|sasl).*`).FindString(general); stray != "" {
+		t.Errorf("flag is not in its group: %s", stray)
+	}
+	for line := range strings.SplitSeq(flags, "\n") {
+		if len(line) > 100 {
+			t.Errorf("line is not wrapped: %s", line)
 		}
 	}
 }
