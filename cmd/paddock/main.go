@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// This setting repeats that of go.mod, which is lost when another module builds this package.
+//go:debug x509negativeserial=1
+
 // Command paddock is a ZooKeeper server, and the tools around it, in one
 // binary.
-//
-// The setting below repeats that of go.mod, which is lost when another module builds this package.
-//
-//go:debug x509negativeserial=1
 package main
 
 import (
