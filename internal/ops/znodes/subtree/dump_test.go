@@ -16,19 +16,24 @@ import (
 
 func document(znodes string) string { return `{"format":1,"root":"/a","znodes":[` + znodes + `]}` }
 
+// encoding/json reports "unexpected EOF" or "unexpected end of JSON input", depending on the Go version.
+const truncated = "unexpected "
+
 var badFiles = []struct{ name, text, want string }{
 	{"empty", " \n", "empty"},
-	{"truncated", `{"format":1,"root":"/a","znodes":[{"path":"/a"}`, "unexpected EOF"},
+	{"truncated", `{"format":1,"root":"/a","znodes":[{"path":"/a"}`, truncated},
 	{"two documents", document("") + document(""), "text follows"},
 	{"later format", `{"format":2}`, "must be 1"},
 	{"no root", `{"format":1}`, "not a valid root"},
 	{"misspelled field", document(`{"path":"/a","acls":[]}`), "unknown field"},
+	{"number as data", document(`{"path":"/a"},{"path":"/a/b","data":5432}`), "entry 2 of"},
+	{"missing comma", document(`{"path":"/a"}{"path":"/a/b"}`), "entry 2 of"},
 	{"empty ACL", document(`{"path":"/a","acl":[]}`), "ACL is empty"},
 	{"permission", document(`{"path":"/a","acl":[{"perms":"rx"}]}`), "permission 'x'"},
 	{"both kinds of data", document(`{"path":"/a","data":"","dataBase64":"AA=="}`), "exclude"},
 	{"Latin-1", document("{\"path\":\"/a\",\"data\":\"\xe4\"}"), "not UTF-8"},
-	{"cut after a znode", `{"format":1,"root":"/a","znodes":[{"path":"/a"},`, "unexpected EOF"},
-	{"cut before the last brace", `{"format":1,"root":"/a","znodes":[{"path":"/a"}]`, "unexpected EOF"},
+	{"cut after a znode", `{"format":1,"root":"/a","znodes":[{"path":"/a"},`, truncated},
+	{"cut before the last brace", `{"format":1,"root":"/a","znodes":[{"path":"/a"}]`, truncated},
 	{"another tool's object", `{"/z":{"data":"x"}}`, "no export of paddock"},
 	{"another tool's root", `{"root":{"children":[]}}`, "no export of paddock"},
 	{"another tool's array", ` [{"path":"/z"}]`, "/parent=name=value"},

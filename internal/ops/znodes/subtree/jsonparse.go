@@ -49,7 +49,7 @@ func (d *Dump) parseJSON(r io.Reader) (err error) {
 		_, err = dec.Token()
 	}
 	switch {
-	case err == io.EOF:
+	case errors.Is(err, io.EOF):
 		return io.ErrUnexpectedEOF
 	case format == 0 && (err == nil || errors.As(err, new(*json.UnmarshalTypeError))):
 		return errForeignJSON
@@ -70,10 +70,10 @@ func (d *Dump) parseZnodes(dec *json.Decoder) error {
 	} else if t != json.Delim('[') {
 		return errForeignJSON
 	}
-	for dec.More() {
+	for n := 1; dec.More(); n++ {
 		var j jsonZnode
 		if err := dec.Decode(&j); err != nil {
-			return err
+			return fmt.Errorf(`entry %d of "znodes": %w`, n, err)
 		}
 		z, err := j.decode()
 		if err != nil {
