@@ -48,6 +48,19 @@ jobs:
         env:
           GROUP: ${{ matrix.group }}
 
+  newest-go:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          check-latest: true
+      - run: go test ./...
+
   macos:
     runs-on: macos-15
     timeout-minutes: 60
