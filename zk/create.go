@@ -33,8 +33,8 @@ func (c *Client) CreateContainer(ctx context.Context, path string, data []byte, 
 
 // CreateTTL creates a znode that the server deletes once it has no children and
 // its data has not been set for ttl. The ttl must be from 1 ms to 2^40-1 ms, and
-// flags must be 0 or [Sequential]. The error is [ErrUnimplemented] if the server
-// has TTL znodes disabled.
+// flags must be 0 or [Sequential]. The error is [ErrUnimplemented] unless the
+// servers have extendedTypesEnabled=true.
 func (c *Client) CreateTTL(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags, ttl time.Duration) (string, Stat, error) {
 	r, err := c.do(ctx, CreateTTLOp(path, data, acl, flags, ttl))
 	return r.Path, r.Stat, err

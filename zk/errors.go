@@ -66,6 +66,9 @@ func (e *Error) Error() string {
 	if _, large := e.Cause.(*ReplyTooLargeError); large {
 		s += " (raise the limit with zk.WithMaxReply)"
 	}
+	if e.Code == ErrUnimplemented && e.Op == proto.OpCreateTTL.String() {
+		s += " (set extendedTypesEnabled=true on all servers)"
+	}
 	return s
 }
 

@@ -319,3 +319,11 @@ func TestMaxRequest(t *testing.T) {
 		}
 	})
 }
+
+func TestDisabledTTLNamesTheSetting(t *testing.T) {
+	c := zktest.Start(t, zktest.WithSetting("extendedTypesEnabled", "false")).Connect()
+	_, _, err := c.CreateTTL(t.Context(), "/a", nil, zk.OpenACL, 0, time.Hour)
+	if !errors.Is(err, zk.ErrUnimplemented) || !strings.Contains(err.Error(), "extendedTypesEnabled") {
+		t.Errorf("got %v, want ErrUnimplemented with the setting's name", err)
+	}
+}

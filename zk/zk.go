@@ -52,7 +52,8 @@
 // is then closed. The event reports the change, the removal of the watch or the
 // end of the session. [Client.AddWatch] returns a [Watcher], which receives
 // events until it is closed. A slow reader never blocks the client; a Watcher
-// buffers events without limit.
+// buffers events without limit. A one-time watch outlives its call's context, so
+// free it with [Client.CancelWatch] if you stop waiting.
 //
 // Each channel receives its events in order. An event is queued on its channel
 // before any call of the same client that can see the change returns. Use
