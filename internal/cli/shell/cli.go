@@ -178,6 +178,9 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 	if cmd.value && !readsValue && len(a.words) > cmd.max {
 		return hintError{errUsage, quoteHint}
 	}
+	if cmd.name == "history" && len(a.words) > 0 {
+		return hintError{errUsage, "To list the changes to a znode, run `paddock history PATH` outside the shell."}
+	}
 	if len(a.words) < cmd.min || len(a.words) > cmd.max {
 		return errUsage
 	}

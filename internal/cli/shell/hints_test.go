@@ -47,6 +47,7 @@ func TestHints(t *testing.T) {
 			"set /a {k: 1}":                     "single quotes",
 			"set /a -x":                         "Put -- before",
 			"ls":                                "`ls --help`",
+			"history /a":                        "`paddock history PATH`",
 			"listquota /a":                      "`setquota` sets",
 			"delquota /a":                       "`setquota` sets",
 			"setquota -n 1 /none":               "`create -p /none`",

@@ -155,7 +155,7 @@ func withRemedy(err error) error {
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)
 	case errors.As(err, new(*subtree.AnonymousError)):
-		return badf("%v. Add any with -auth or addauth.", err)
+		return badf("%v. Check the spelling and case of its schemes, or log in with -auth or addauth.", err)
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return badf("%v. Use --no-acl to leave ACLs out.", err)
 	}

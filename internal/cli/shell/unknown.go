@@ -25,6 +25,7 @@ var otherNames = map[string]string{
 	"dir":   "`ls PATH` lists the children of a znode.",
 	"list":  "`ls PATH` lists the children of a znode.",
 	"chmod": "`setAcl PATH ACL` changes the permissions of a znode.",
+	"undo":  "Run `paddock undo PATH --since TIME` outside the shell.",
 	"cd":    "The shell has no current directory. Write whole paths, as in `ls /app`.",
 }
 

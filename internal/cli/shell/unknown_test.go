@@ -28,6 +28,7 @@ func TestSlipsGetTheNearestWord(t *testing.T) {
 		ends   string
 	}{
 		{"lss /", 127, "Did you mean `ls`?\n"},
+		{"undo /a", 127, "outside the shell.\n"},
 		{"nosuch", 127, "Command not found: nosuch\n"},
 		{"help craete", 1, "Did you mean `create`?\n"},
 		{"create --paretns /a", 1, "Did you mean --parents?\n"},

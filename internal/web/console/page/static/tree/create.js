@@ -62,7 +62,7 @@ function form({ path: parent, acl: inherited }) {
 
   return {
     content: [
-      field('Name', name, `Below ${parent}`),
+      field('Name', name, `Below ${parent}. A name cannot contain a slash.`),
       field('Value', text), h('div', { class: 'row' }, view, none.element),
       field('Kind', kind),
       h('div', {}, h('h3', {}, 'ACL'), h('p', { class: 'hint' }, 'This is a copy of the parent’s ACL.', advice)), acl.element,
