@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Rewrites the checkout for the project's public address: `release/rename.sh ADDRESS IMAGE`.
+# Rewrites the checkout for the project's public address: `release/rename.sh ADDRESS IMAGE [SITE]`.
 # It needs git, Go and Perl, uses no network and commits nothing. See docs/internals/releasing.md.
 #
 # shellcheck disable=SC2016 # Perl expands the variables in the substitutions.
@@ -25,13 +25,17 @@ check_names() {
 	# The version check finds image tags by the last element.
 	[[ $image =~ ^$host(/$label([._]$label)*)*/paddock$ ]] ||
 		fail "invalid image '$image': want HOST/PATH/paddock in lowercase without a port or tag, such as registry.example.com/team/paddock"
+	[[ ! $image =~ ^([^/]*\.)?docker\.(io|com)/ ]] ||
+		fail "invalid image '$image': Docker Hub does not allow nested names, which the chart needs"
+	[[ -z $site || $site =~ ^https://[A-Za-z0-9./_-]+$ ]] ||
+		fail "invalid site '$site': want a URL such as https://docs.example.com/paddock/"
 }
 
 # edit PATTERN REPLACEMENT PATHSPEC... applies a Perl substitution to whole files. It fails if nothing
 # matches, so that a reworded page cannot silently keep the old name.
 edit() {
 	git grep -Ilz '' -- "${@:3}" ':!release/rename.sh' | perl -e '
-		my ($address, $image, $charts) = @ENV{qw(address image charts)};
+		my ($address, $image, $charts, $site, $version) = @ENV{qw(address image charts site version)};
 		@ARGV = split /\0/, <STDIN> or exit 1;
 		($^I, $/) = ("", undef);
 		while (<<>>) {
@@ -60,9 +64,25 @@ rename_image() {
 	edit '^(?=  repository: paddock$)' '  # If no registry is set, "paddock" means $image.\n' $chart/values.yaml
 }
 
+update_readme() {
+	version=$(sed -n 's/^appVersion: //p' $chart/Chart.yaml)
+	export version
+	edit '^Clone this repository and start' 'Download a [package](https://$address/releases), or use Go, [Docker](docs/operate/docker.md) or [Helm](docs/operate/kubernetes.md):
+
+<!-- not run: it needs the published release -->
+```sh
+go install $address/cmd/paddock\@latest
+docker run -d -p 127.0.0.1:2181:2181 -v zk-data:/data -v zk-datalog:/datalog $image:$version
+helm install shop $charts/paddock --set admin.operatorsOnly=true --wait
+```
+
+The steps below use a local binary. In a clone, start' README.md
+	edit 'If you installed \Ka package' 'paddock' README.md
+	edit '^\[Why paddock\]\S* \K' '· [Go reference](https://pkg.go.dev/$address/zk) ' README.md
+	[ -z "$site" ] || edit '^(?=\[Why paddock\])' '[Documentation]($site) · ' README.md
+}
+
 update_manual() {
-	edit '^The first build takes a few minutes\. \KIf you installed a package' \
-		'If you installed a [package](https://$address/releases) or ran `go install $address/cmd/paddock\@latest`' README.md
 	edit '\[安装包\]\(\K[^)]*' 'https://$address/releases' docs/zh-CN.md
 	edit 'There are no public downloads yet.*' 'Download packages from the [releases page](https://$address/releases).' docs/install.md
 	edit 'Substitute your repository.s URL:' 'Run `CGO_ENABLED=0 go install $address/cmd/paddock\@latest`, or build from a clone:' docs/install.md
@@ -86,8 +106,11 @@ update_manual() {
 - The chart and the manifests now pull `$image` by default.\n' CHANGELOG.md
 }
 
-[ $# = 2 ] || fail "usage: release/rename.sh ADDRESS IMAGE"
-export address=$1 image=$2 charts=oci://${2%/*}/charts
+[[ $# = [23] ]] || fail "usage: release/rename.sh ADDRESS IMAGE [SITE]"
+export address=$1 image=$2 charts=oci://${2%/*}/charts site=${3-}
+if [[ -z $site && $address =~ ^github\.com/([^/]+)/([^/]+)$ ]]; then
+	site=https://${BASH_REMATCH[1]}.github.io/${BASH_REMATCH[2]}/ # where the release workflow publishes it
+fi
 check_names
 
 module=$(sed -n 's/^module //p' go.mod)
@@ -104,6 +127,7 @@ hash go gofmt perl
 trap 'git checkout -q -- .' EXIT # the checkout was clean, so this reverts only a partial rewrite
 rename_module
 rename_image
+update_readme
 update_manual
 git diff -z --name-only --diff-filter=M -- '*.go' | xargs -0 gofmt -w
 git diff -z --name-only -- '*go.mod' | xargs -0 -n 1 go mod edit -fmt

@@ -49,7 +49,7 @@ jobs:
         with:
           name: dist
           path: dist
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: ${{ runner.temp }}/site
           retention-days: 7 # time to correct a setting and rerun the site job
@@ -103,4 +103,4 @@ jobs:
       id-token: write
     environment: github-pages
     steps:
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5

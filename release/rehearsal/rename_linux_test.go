@@ -18,6 +18,8 @@ func TestRenameRefusesBadInput(t *testing.T) {
 		{"major version", "", address + "/v2" + image, "invalid address"},
 		{"no registry", "", address + " team/paddock", "invalid image"},
 		{"tag", "", address + image + ":latest", "invalid image"},
+		{"Docker Hub", "", address + " docker.io/team/paddock", "Docker Hub"},
+		{"site without a scheme", "", address + image + " docs.example.com", "invalid site"},
 		{"uppercase image", "", address + " registry.example.com/Team/paddock", "invalid image"},
 	}
 	if sh(t, dir, "go list -m") == "paddock" { // a renamed project is refused before these checks
@@ -34,6 +36,15 @@ func TestRenameRefusesBadInput(t *testing.T) {
 			equal(t, sh(t, dir, state), before)
 		})
 	}
+}
+
+func TestReadmeShowsPublishedInstalls(t *testing.T) {
+	address := readRelease(t).address
+	readme := sh(t, clone, "cat README.md")
+	contains(t, readme, "\ngo install "+address+"/cmd/paddock@latest\n")
+	contains(t, readme, "https://pkg.go.dev/"+address+"/zk")
+	sh(t, clone, `grep "^docker run .* $IMAGE:[0-9]" README.md`)
+	sh(t, clone, `grep "^helm install .* oci://${IMAGE%/*}/charts/paddock " README.md`)
 }
 
 func TestSecondRenameChangesNothing(t *testing.T) {
