@@ -44,8 +44,7 @@ transactions that a follower has not yet acknowledged.
 		controlCommand("log-level LEVEL", "change the log level until the next restart",
 			`Set the log level of each server in --admin to error, warn, info or debug.`+rightsHelp, cobra.ExactArgs(1), setLogLevel, authFlag),
 		controlCommand("snapshot", "write a snapshot now", `Make each server in --admin write a snapshot to its data directory, and wait up to
-ten minutes for it. The servers keep serving, and do not start a new transaction log.
-If the current log was deleted, later writes are at risk: see docs/data/storage.md.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
+ten minutes for it. The servers keep serving, and do not start a new transaction log.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
 		controlCommand("settings [KEY...]", "print effective settings and their sources",
 			`Print each setting's effective value and its source. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
 		controlCommand("set KEY=VALUE...", "change client limits and timeouts until the next restart", `Change client limits and timeouts on each server in --admin. Each server applies the

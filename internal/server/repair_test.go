@@ -5,15 +5,18 @@ package server_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/zk"
 )
 
 func (c *cluster) awaitRepair(sids ...int) {
@@ -131,6 +134,60 @@ func TestFailedRepairIsRetriedAfterAMinute(t *testing.T) {
 		c.stopAll()
 		c.recovers(1, "/before", "/after")
 	})
+}
+
+// fullDisk has too little space for a snapshot beside a running log, until a log is closed or for good.
+type fullDisk struct {
+	vfs.FS
+	full, staysFull atomic.Bool
+}
+
+func (d *fullDisk) Free(name string) (int64, error) {
+	if d.full.Load() {
+		return 1 << 20, nil
+	}
+	return d.FS.Free(name)
+}
+
+func (d *fullDisk) OpenFile(name string, flag int, perm os.FileMode) (vfs.File, error) {
+	h, err := d.FS.OpenFile(name, flag, perm)
+	if flag&os.O_CREATE != 0 && strings.HasPrefix(filepath.Base(name), "log.") {
+		h = largeLog{h, d}
+	}
+	return h, err
+}
+
+type largeLog struct {
+	vfs.File
+	disk *fullDisk
+}
+
+func (l largeLog) Close() error {
+	l.disk.full.Store(l.disk.staysFull.Load())
+	return l.File.Close()
+}
+
+// A deleted log takes space for as long as it is open.
+func TestRepairOfAnIdleServerOnAFullDisk(t *testing.T) {
+	for _, staysFull := range []bool{false, true} {
+		runInBubble(t, fmt.Sprint("staysFull=", staysFull), func(t *testing.T) {
+			c, disk := newCluster(t, "ppp", ""), &fullDisk{FS: vfs.NewMem()}
+			c.Server(1).Hooks.FS = disk
+			c.Start()
+			_, err := c.connect(1).Create(t.Context(), "/large", make([]byte, 500_000), zk.OpenACL, 0)
+			c.must(err)
+			disk.full.Store(true)
+			disk.staysFull.Store(staysFull)
+			c.lose(1, "log.*")
+			if staysFull {
+				c.said(1, "reserved for the log")
+			} else {
+				c.awaitRepair(1)
+			}
+			c.stopAll()
+			c.recovers(1, "/large")
+		})
+	}
 }
 
 // crashRecorder saves what a power failure would leave at each sync.

@@ -42,6 +42,9 @@ func TestRepairOfAStandaloneServer(t *testing.T) {
 		"the copied log ends inside an entry": {accident: switchToCopy + "head -c 110 old/version-2/log.1 >$d/version-2/log.1", later: ":"},
 		"the copied log has a hole":           {accident: switchToCopy + "dd if=/dev/zero of=$d/version-2/log.1 bs=1 seek=20 count=30 conv=notrunc", later: ":"},
 		"the copied log is empty":             {accident: switchToCopy + ": >$d/version-2/log.1", later: ":"},
+		"the log is truncated in place":       {accident: ": >$d/version-2/log.1", later: ":"},
+		"the log is replaced by its copy":     {accident: "cp $d/version-2/log.1 copy; mv copy $d/version-2/log.1", later: ":"},
+		"the log is compressed":               {accident: "gzip $d/version-2/log.1", later: ":"},
 		"another snapshot is put in, as by a restore": {
 			accident: "mv $d old; mkdir -p $d/version-2; cp old/version-2/snapshot.0 $d/version-2/snapshot.99",
 			later:    "test $(ls -A $d/version-2) = snapshot.99", wiped: true,
@@ -50,9 +53,10 @@ func TestRepairOfAStandaloneServer(t *testing.T) {
 		runInBubble(t, name, func(t *testing.T) {
 			c := &cluster{t: t}
 			s := servertest.Start(t, servertest.Options{OnDisk: true, Settings: map[string]string{"preAllocSize": "0"}})
-			client, paths := servertest.Connect(t, s.Addr()), []string{"/before"}
+			client, paths := servertest.Connect(t, s.Addr()), []string{"/before", "/during"}
 			c.create(client, "/before")
 			shell(t, s, tc.accident)
+			c.create(client, "/during")
 			if tc.later != "" {
 				time.Sleep(time.Minute)
 				shell(t, s, tc.later)

@@ -13,7 +13,7 @@ import (
 )
 
 // cachedMarkers are the files that Notes keep in memory for a repair, in the order of rewriting.
-// CurrentEpoch is last, because its mark declares the lineage file valid.
+// CurrentEpoch is last, because its trailing newline declares that the lineage file is current.
 var cachedMarkers = []string{repairedName, restoresName, DigestNote, LineageFile, AcceptedEpoch, CurrentEpoch}
 
 // CacheMarkers reads the markers and epoch files into memory. A server calls it once, at startup.

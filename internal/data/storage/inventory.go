@@ -5,10 +5,12 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"sync"
 
+	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -37,8 +39,8 @@ func (v *inventory) add(prefix string, f File) {
 	v.logs = Plan{Logs: v.logs}.From(v.snapshot.Zxid)
 }
 
-// dropLogs records that a restart no longer needs the logs that begin at or before z.
-func (v *inventory) dropLogs(z proto.Zxid) {
+// forgetLogs records that a restart no longer needs the logs that begin at or before z.
+func (v *inventory) forgetLogs(z proto.Zxid) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.logs = slices.DeleteFunc(v.logs, func(f File) bool { return f.Zxid <= z })
@@ -59,7 +61,7 @@ func (v *inventory) knows(prefix string, f File) bool {
 // takeInventory lists the files after a recovery or a truncation.
 func (s *Store) takeInventory() error {
 	logs, snapshots, err := s.purgeable()
-	s.files.dropLogs(Latest)
+	s.files.forgetLogs(Latest)
 	for _, f := range snapshots {
 		s.files.add(snapPrefix, f)
 	}
@@ -71,16 +73,34 @@ func (s *Store) takeInventory() error {
 	return err
 }
 
-// MissingFile returns the path of a file that a restart needs and that no longer exists, or "".
+// MissingFile returns the path of a file that a restart needs and that was deleted or overwritten, or "".
 // It must not run concurrently with a snapshot, Recover, Truncate or Supersede.
 func (s *Store) MissingFile() string {
+	current := s.txns.durable()
 	for _, f := range s.files.needed() {
 		_, err := s.fs.Stat(f.Path)
-		if f.Path != "" && errors.Is(err, fs.ErrNotExist) {
+		lost := errors.Is(err, fs.ErrNotExist) || (f.Path == current.path && s.wasOverwritten(current))
+		if lost && f.Path != "" {
 			return f.Path
 		}
 	}
 	return ""
+}
+
+// wasOverwritten reports whether the current log lacks its first or last durable byte, as after rsync or
+// logrotate's copytruncate. An I/O error proves nothing.
+func (s *Store) wasOverwritten(log flushed) bool {
+	h, err := vfs.Open(s.fs, log.path)
+	if err != nil {
+		return false
+	}
+	defer h.Close()
+	lacks := func(want byte, offset int64) bool {
+		var got [1]byte
+		_, err := h.ReadAt(got[:], offset)
+		return got[0] != want && (err == nil || err == io.EOF)
+	}
+	return lacks(logMagic[0], 0) || lacks(endMark, log.end-1)
 }
 
 // CheckOwnFiles returns an error if the newest snapshot or log comes from somewhere else, such as a restore.

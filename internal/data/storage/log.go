@@ -43,25 +43,24 @@ type Log struct {
 	opened    time.Time
 	busySince atomic.Int64 // ns from opened to the Append or Sync in progress; 0 if there is none
 
-	// Append sets appending before it reads abandoned, and Store.AbandonLog sets abandoned before it reads
-	// appending. So a batch either goes into a new file, or AbandonLog sees its zxid.
-	appending atomic.Int64 // the last zxid passed to Append
-	abandoned atomic.Bool
-
+	closed  atomic.Bool    // snapshots need not leave space for the log
 	closing sync.WaitGroup // rolled files that are being closed
 
 	retry spaceRetry  // for writes that find the disk full
 	full  func() bool // see OnFull; may be nil
 
-	mu      sync.Mutex
-	flushed flushed // for readers in other goroutines
+	mu            sync.Mutex
+	flushed       flushed    // for readers in other goroutines
+	appending     proto.Zxid // the last zxid passed to Append
+	rollRequested bool       // see Store.AbandonLog
 }
 
 // flushed describes the durable end of the log.
 type flushed struct {
 	last proto.Zxid
-	path string // of the newest file; "" if none was created since the start or the last Truncate
-	end  int64  // of its durable entries
+	path string   // of the newest file; "" if none was created since the start or the last Truncate
+	end  int64    // of its durable entries
+	file *logFile // the one at path
 }
 
 // SyncStats counts syncs of the log. It may be read by any goroutine.
@@ -101,7 +100,7 @@ func (l *Log) OnFull(more func() bool) { l.full = more }
 
 // makeRoom reports whether to retry a write that failed with err.
 func (l *Log) makeRoom(err error) bool {
-	return l.retry.freed(err) || vfs.NoRoom(err) && l.full != nil && l.full()
+	return l.retry.shouldRetry(err) || vfs.NoRoom(err) && l.full != nil && l.full()
 }
 
 // AppendSync appends b and makes it durable.
@@ -122,9 +121,8 @@ func (l *Log) Append(b *Batch) error {
 	}
 	l.beginIO()
 	defer l.busySince.Store(0)
-	l.appending.Store(int64(b.Last))
-	abandoned := l.abandoned.Swap(false)
-	if abandoned || l.file == nil || !l.isContinuedBy(b.First) {
+	roll := l.beginAppend(b.Last)
+	if roll || l.file == nil || !l.isContinuedBy(b.First) {
 		if err := l.nextFile(b.First); err != nil {
 			return err
 		}
@@ -160,6 +158,16 @@ func (l *Log) Append(b *Batch) error {
 	return nil
 }
 
+// beginAppend reports whether the batch that ends at last must start a new file. Each batch either does
+// that, or is included in the zxid that Store.AbandonLog returns.
+func (l *Log) beginAppend(last proto.Zxid) (roll bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	roll = l.rollRequested
+	l.appending, l.rollRequested = last, false
+	return roll
+}
+
 // Sync makes all appended entries durable, unless ForceSync is off.
 func (l *Log) Sync() error {
 	if l.err != nil || l.dirtySince.IsZero() {
@@ -182,7 +190,7 @@ func (l *Log) Sync() error {
 		l.countSync(time.Since(l.dirtySince))
 	}
 	l.dirtySince, l.unlisted = time.Time{}, false
-	l.publish(flushed{l.last, f.path, f.end})
+	l.publish(flushed{l.last, f.path, f.end, f})
 	if limit := s.opt.TxnLogSizeLimit; limit > 0 && f.end > limit {
 		l.rollFile()
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -15,9 +16,10 @@ import (
 // logFile is one open log.
 type logFile struct {
 	vfs.File
-	path string
-	end  int64 // of the last entry
-	pad  *padder
+	path  string
+	end   int64 // of the last entry
+	pad   *padder
+	ended sync.Once // a repair may end the file before the Log does
 }
 
 // isContinuedBy reports whether no transaction lies between the end of the log and z. A new epoch stays in
@@ -99,14 +101,16 @@ func (l *Log) rollFile() {
 // endFile removes a file's padding and closes it. The entries are already durable and
 // readers accept padding, so a failure is only logged.
 func (s *Store) endFile(f *logFile) {
-	f.pad.stop()
-	size, err := f.Size()
-	if err == nil && size > f.end {
-		err = f.Truncate(f.end)
-	}
-	if err = cmp.Or(err, f.Close()); err != nil {
-		s.log.Warn("could not truncate the padding of a finished log", "file", f.path, "error", err)
-	}
+	f.ended.Do(func() {
+		f.pad.stop()
+		size, err := f.Size()
+		if err == nil && size > f.end {
+			err = f.Truncate(f.end)
+		}
+		if err = cmp.Or(err, f.Close()); err != nil {
+			s.log.Warn("could not truncate the padding of a finished log", "file", f.path, "error", err)
+		}
+	})
 }
 
 // closeFiles ends the current file, if any, and waits until all files are closed.
@@ -120,7 +124,7 @@ func (l *Log) closeFiles() error {
 func (l *Log) resume(last proto.Zxid, backlog Backlog, files int) error {
 	l.last, l.resumed = max(last, 0), true
 	l.backlog, l.files = backlog, files
-	l.appending.Store(int64(l.last))
+	l.beginAppend(l.last) // no file is open, so the next batch starts one anyway
 	l.publish(flushed{last: l.last})
 	if err := l.store.takeInventory(); err != nil {
 		return l.fail(err)
@@ -146,6 +150,7 @@ func (l *Log) Close() error {
 		}
 	}
 	l.closing.Wait()
+	l.closed.Store(true)
 	l.fail(errLogClosed)
 	return err
 }

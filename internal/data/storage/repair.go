@@ -43,16 +43,25 @@ func (s *Store) RecreateDirs() (created bool, err error) {
 }
 
 // AbandonLog makes the next Append start a new file. It returns the last zxid that earlier files may contain.
-// Any goroutine may call it.
-func (s *Store) AbandonLog() (proto.Zxid, error) {
+// Once that zxid is durable, release closes the open file, which frees its space if it was deleted.
+// Any goroutine may call both.
+func (s *Store) AbandonLog() (last proto.Zxid, release func(), err error) {
 	// A log that cannot be created would stop the server, which has the only current data.
 	for _, dir := range []string{s.logDir, s.snapDir} {
 		if err := s.probeDir(dir); err != nil {
-			return 0, err
+			return 0, nil, err
 		}
 	}
-	s.txns.abandoned.Store(true)
-	return proto.Zxid(s.txns.appending.Load()), nil
+	s.txns.mu.Lock()
+	defer s.txns.mu.Unlock()
+	s.txns.rollRequested = true
+	open := s.txns.flushed.file
+	release = func() {
+		if open != nil {
+			s.endFile(open)
+		}
+	}
+	return s.txns.appending, release, nil
 }
 
 // FinishRepair completes the directories once a new snapshot covers the logs up to abandoned.
@@ -60,10 +69,13 @@ func (s *Store) FinishRepair(abandoned, snapshot proto.Zxid) error {
 	if err := s.trimCopiedLog(abandoned); err != nil {
 		return err
 	}
+	if err := s.fs.SyncDir(s.logDir); err != nil {
+		return err
+	}
 	if err := s.RewriteMarkers(snapshot); err != nil {
 		return err
 	}
-	s.files.dropLogs(abandoned)
+	s.files.forgetLogs(abandoned)
 	return nil
 }
 
@@ -71,7 +83,7 @@ func (s *Store) FinishRepair(abandoned, snapshot proto.Zxid) error {
 // written can end in the middle of an entry, which recovery accepts only in the newest log.
 func (s *Store) trimCopiedLog(abandoned proto.Zxid) error {
 	logs, _, err := s.logs()
-	logs = slices.DeleteFunc(logs, func(f File) bool { return f.Zxid > abandoned || f.Ext != "" })
+	logs = slices.DeleteFunc(logs, func(f File) bool { return f.Zxid > abandoned })
 	if len(logs) == 0 {
 		return err
 	}
@@ -79,9 +91,12 @@ func (s *Store) trimCopiedLog(abandoned proto.Zxid) error {
 	end, err := ReadLog(s.fs, last.Path, AnyLength, func(Entry) error { return nil })
 	_, corrupt := errors.AsType[*CorruptError](err)
 	switch {
-	case end.emptyFile, end.shortHeader:
-		return s.removeEach(s.logDir, []File{last})
-	case end.Torn != "", corrupt && end.Offset > 0:
+	case end.emptyFile, end.shortHeader, corrupt && end.Offset == 0: // emptied or compressed, so it would block a restart
+		if err := s.fs.Rename(last.Path, filepath.Join(s.logDir, "unreadable-"+last.Name)); err != nil {
+			return err
+		}
+		return s.trimCopiedLog(abandoned)
+	case end.Torn != "", corrupt:
 		return s.truncateFile(last.Path, end.Offset)
 	}
 	return err
@@ -91,6 +106,6 @@ func (s *Store) trimCopiedLog(abandoned proto.Zxid) error {
 // and zxids cannot reveal one at the end of an epoch.
 func (s *Store) sinceRepair(snapshots []File) []File {
 	repaired := datadir.RepairedAt(s.fs, s.snapDir)
-	i := slices.IndexFunc(snapshots, func(f File) bool { return f.Zxid == repaired })
+	i := slices.IndexFunc(snapshots, func(f File) bool { return f.Zxid >= repaired })
 	return snapshots[max(i, 0):]
 }

@@ -19,17 +19,17 @@ import (
 // spaceRetry decides whether one writer should retry on a full disk.
 type spaceRetry struct {
 	store *Store
-	seen  int64 // Store.removals at the last call of freed
+	seen  int64 // Store.removals at the last call of shouldRetry
 
-	purgeErr error // of the last call of freed
+	purgeErr error // of the last call of shouldRetry
 }
 
 func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{store: s, seen: s.removals.Load()} }
 
-// freed purges old files if err means a full disk. It then reports whether any goroutine
+// shouldRetry purges old files if err means a full disk. It then reports whether any goroutine
 // has removed files since the last attempt. It also recreates a deleted version-2, so that
 // an election or a new log does not stop the server before it can repair its files.
-func (r *spaceRetry) freed(err error) bool {
+func (r *spaceRetry) shouldRetry(err error) bool {
 	r.purgeErr = nil
 	if errors.Is(err, fs.ErrNotExist) {
 		created, _ := r.store.RecreateDirs() // the caller reports err
@@ -62,7 +62,7 @@ func (s *Store) WithRoom(write func() error) error {
 		if err == nil {
 			return nil
 		}
-		if !r.freed(err) {
+		if !r.shouldRetry(err) {
 			return r.explain(err)
 		}
 	}

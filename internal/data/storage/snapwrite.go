@@ -77,7 +77,7 @@ func (p *pacedWriter) Write(b []byte) (int, error) {
 		return n, err
 	}
 	p.synced = p.written
-	if p.store.crowded() {
+	if p.store.crowded() && !p.store.txns.closed.Load() {
 		return n, fmt.Errorf("the remaining disk space is reserved for the log: %w", syscall.ENOSPC)
 	}
 	start := time.Now()

@@ -57,14 +57,14 @@ func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 		return soon
 	}
 	defer s.busy.Unlock()
-	if !s.needsRepair(opt.Guard) {
+	if !s.detectChanges(opt.Guard) {
 		return s.opt.CheckInterval
 	}
 	if r.Failures == 0 {
 		s.opt.Logger.Warn("data files were deleted or replaced while the server was running", "path", r.changed)
 	}
 	defer func() { s.repairStatus.Store(new(r.RepairStatus)) }()
-	costly, err := s.repair(opt, closing)
+	triedSnapshot, err := s.repair(opt, closing)
 	if err == nil {
 		s.opt.Logger.Info("data files repaired")
 		r.Count++
@@ -77,26 +77,26 @@ func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 		s.opt.Logger.Error("cannot repair the data files: a restart can lose writes", "path", r.changed, "err", err)
 	}
 	// ErrNotExist means that the directory has changed again, so the next attempt is likely to succeed.
-	if costly && !errors.Is(err, fs.ErrNotExist) {
+	if triedSnapshot && !errors.Is(err, fs.ErrNotExist) {
 		return failedRepairPause
 	}
 	return soon
 }
 
-// needsRepair reports whether a file or directory has changed since the last repair.
-func (s *Snapshotter) needsRepair(guard *vfs.DirGuard) bool {
+// detectChanges reports whether a file or directory has changed since the last repair.
+func (s *Snapshotter) detectChanges(guard *vfs.DirGuard) bool {
 	if guard.Check() != nil || s.foreign {
 		return false
 	}
-	switched := s.followDirs(guard)
+	switched := s.repinDirs(guard)
 	missing := s.store.MissingFile()
 	s.repairs.changed = cmp.Or(s.repairs.changed, switched, missing)
 	return s.repairs.changed != "" && s.applied() > 0
 }
 
-// followDirs returns a data directory that was switched since the last call, or "".
-func (s *Snapshotter) followDirs(guard *vfs.DirGuard) string {
-	dir, previousExists := guard.Follow()
+// repinDirs returns a data directory that was switched since the last call, or "".
+func (s *Snapshotter) repinDirs(guard *vfs.DirGuard) string {
+	dir, previousExists := guard.Repin()
 	if dir != "" {
 		s.repairs.PreviousExists = previousExists
 	}
@@ -106,8 +106,8 @@ func (s *Snapshotter) followDirs(guard *vfs.DirGuard) string {
 	return dir
 }
 
-// repair makes one attempt. costly reports whether it got as far as writing a snapshot.
-func (s *Snapshotter) repair(opt *RepairOptions, closing bool) (costly bool, err error) {
+// repair makes one attempt. triedSnapshot reports whether it got as far as writing a snapshot.
+func (s *Snapshotter) repair(opt *RepairOptions, closing bool) (triedSnapshot bool, err error) {
 	if opt.InDoubt() {
 		return false, errInDoubt
 	}
@@ -120,19 +120,20 @@ func (s *Snapshotter) repair(opt *RepairOptions, closing bool) (costly bool, err
 	if _, err := s.store.RecreateDirs(); err != nil {
 		return false, err
 	}
-	s.followDirs(opt.Guard) // a directory that was just created must not trigger another repair
+	s.repinDirs(opt.Guard) // a directory that was just created must not trigger another repair
 	if err := opt.Reclaim(); err != nil {
 		return false, err
 	}
-	abandoned, err := s.store.AbandonLog()
+	abandoned, release, err := s.store.AbandonLog()
 	if err != nil {
 		return false, err
 	}
 	// A transaction that is logged but not yet applied would be in neither the snapshot nor the new log.
-	// A closed log gets no new file, so it cannot have that gap.
+	// At shutdown no more commits arrive, so the applied transactions are all that can be saved.
 	if !closing && !s.awaitApplied(abandoned) {
 		return false, errUnapplied
 	}
+	release()
 	// An exact snapshot needs no log, which an observer may not keep.
 	_, zxid, err := s.take(s.tree.ExactSnapshot, nil)
 	if err != nil {

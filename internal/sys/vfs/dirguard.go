@@ -28,7 +28,7 @@ type DirGuard struct {
 // A pinnedDir stays open, because overlayfs, SMB and FUSE may renumber an inode that nobody holds.
 type pinnedDir struct {
 	path    string
-	handle  atomic.Pointer[os.File] // Follow replaces it
+	handle  atomic.Pointer[os.File] // Repin replaces it
 	initial fs.FileInfo
 }
 
@@ -87,9 +87,9 @@ func (g *DirGuard) Check() error {
 	return nil
 }
 
-// Follow pins the directories that the paths lead to now, unless they are older. It returns a path that has been
+// Repin pins the directories that the paths lead to now, unless they are older. It returns a path that has been
 // switched since the last call, or "", and reports whether its previous directory still contains files.
-func (g *DirGuard) Follow() (switched string, previousExists bool) {
+func (g *DirGuard) Repin() (switched string, previousExists bool) {
 	for _, dir := range g.dirs {
 		handle, err := os.Open(dir.path)
 		if err != nil {
