@@ -50,6 +50,15 @@ type ReplacedData struct {
 
 // Command returns the command that makes k the data of all servers again.
 func (k ReplacedData) Command() string {
+	from := k.Source()
+	if strings.ContainsAny(from, " \t'\"$&;|<>()*?[]#`") {
+		from = "'" + strings.ReplaceAll(from, "'", `'\''`) + "'"
+	}
+	return "paddock restore --from " + from + " --admin HOST:PORT,..."
+}
+
+// Source returns the value of --from that reads k.
+func (k ReplacedData) Source() string {
 	dirs := slices.Clone(k.Dirs)
 	if k.tree {
 		dirs = []string{filepath.Join(dirs[0], keptTree)}
@@ -57,11 +66,7 @@ func (k ReplacedData) Command() string {
 	for i, dir := range dirs {
 		dirs[i] = vfs.Abs(dir)
 	}
-	from := strings.Join(dirs, ",")
-	if strings.ContainsAny(from, " \t'\"$&;|<>()*?[]#`") {
-		from = "'" + strings.ReplaceAll(from, "'", `'\''`) + "'"
-	}
-	return "paddock restore --from " + from + " --admin HOST:PORT,..."
+	return strings.Join(dirs, ",")
 }
 
 // Keep preserves the history on disk before the caller replaces it, or truncates it after cut.
