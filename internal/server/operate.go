@@ -10,8 +10,10 @@ import (
 	"math/rand/v2"
 	"net"
 	"strings"
+	"time"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/pipeline"
 	"paddock/internal/security/acl"
@@ -80,6 +82,16 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, confirm func(configAC
 		return b.Zxid, s.driver.Restore(ctx, b)
 	}
 	return b.Zxid, s.single.Restore(b)
+}
+
+// KeptSince returns the --from value for the data that a restore has replaced since began, or "" if none was kept.
+func (s *Server) KeptSince(began time.Time) string {
+	for _, k := range s.store.Kept() {
+		if k.Why == storage.WhyRestored && !k.Time.Before(began) {
+			return k.Source()
+		}
+	}
+	return ""
 }
 
 // KeepMembers is ensemble.Driver.KeepMembers.

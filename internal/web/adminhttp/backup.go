@@ -128,7 +128,7 @@ func (s *Server) restore(x exchange) error {
 		}
 		s.zk.Meters().Admin.Restore.Took(time.Since(began))
 		s.log.Warn("a backup has replaced the data", "its_zxid", zxid, "peer", x.req.RemoteAddr)
-		x.reply(http.StatusOK, admin.Result("restore", admin.Object{{Key: "last_zxid", Value: int64(zxid)}}, nil))
+		x.reply(http.StatusOK, admin.Result("restore", admin.Object{{Key: "last_zxid", Value: int64(zxid)}, {Key: "kept", Value: s.zk.KeptSince(began)}}, nil))
 		return nil
 	})
 }
