@@ -371,6 +371,10 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.recover(1, "recovered")
 	p.have(3, 1, 2, 3)
 
+	ctx, owner := p.client(1)
+	_, err := owner.Create(ctx, "/lock", nil, zk.OpenACL, zk.Ephemeral)
+	must(t, err)
+	defer owner.Detach() // it would keep a restored session alive
 	backup := p.backup(1)
 	p.lose(1, 2, 3)
 	p.extra = "members.found=false readonlymode.enabled=true"
@@ -378,6 +382,7 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.waits(2, "this is not the first installation")
 	p.recover(2, "would continue", "--from", backup, "--dry-run")
 	p.recover(2, "recovered", "--from", backup)
+	p.hold("kept", 2)
 	if strings.Contains(p.log(1), "serving read-only clients") {
 		t.Error("a server without data has served read-only clients")
 	}

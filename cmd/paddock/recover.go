@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -52,10 +51,9 @@ its own data. The command fails if a recovered server fences it off again.`,
 				return &exitError{2, errors.New("--take-back goes with neither --gone nor --from")}
 			case f.Changed("from"):
 				restore = func(dataDir string) error {
-					c := restoreCommand()
-					c.SilenceErrors, c.SilenceUsage = true, true
-					c.SetArgs([]string{"--from", from, "--at", cmp.Or(at.String(), "now"), "--to", dataDir, fmt.Sprint("--dry-run=", request.DryRun)})
-					return c.ExecuteContext(cmd.Context())
+					r := restoreFlags{from: &from, at: at, to: dataDir, expireSessions: true}
+					r.dryRun = request.DryRun
+					return r.run(cmd.Context())
 				}
 			case f.Changed("at"):
 				return &exitError{2, errors.New("--at needs --from")}

@@ -62,7 +62,7 @@ func TestBackupOfOnlyTheNewestSnapshotAndLog(t *testing.T) {
 			must(t, os.Rename(whole+c.snapshot, dir+c.snapshot))
 			must(t, os.Rename(whole+c.log, dir+c.log))
 			restore := func(from, to string) error {
-				_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, "", false)
+				_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, "", backup.RestoreOptions{})
 				return err
 			}
 			to := t.TempDir()
@@ -85,12 +85,12 @@ func TestBackupWhoseLogsEndBeforeItsSnapshot(t *testing.T) {
 		for _, name := range files {
 			must(t, os.Rename(whole+name, dir+name))
 		}
-		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.Moment{}, t.TempDir(), "", false)
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.Moment{}, t.TempDir(), "", backup.RestoreOptions{})
 		if !strings.Contains(fmt.Sprint(err), "snapshot repair SOURCE --accept-loss") {
 			t.Fatalf("the refusal of %v names no way on: %v", files, err)
 		}
 		repaired := runTool(t, "snapshot repair", "accept-loss", dir).want("zxid", "0x43", "").output
-		_, err = backup.RestoreDir(t.Context(), &past.Files{DataDir: repaired}, past.Moment{}, t.TempDir(), "", false)
+		_, err = backup.RestoreDir(t.Context(), &past.Files{DataDir: repaired}, past.Moment{}, t.TempDir(), "", backup.RestoreOptions{})
 		must(t, err)
 	}
 }

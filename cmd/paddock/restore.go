@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
@@ -30,6 +31,9 @@ type restoreFlags struct {
 	admin []string
 	path  string
 	writeFlags
+
+	expireSessions bool
+	firstStart     bool // for ZOO_RESTORE_FROM, which has no flag to recommend
 }
 
 func restoreCommand() *cobra.Command {
@@ -44,7 +48,8 @@ admin server snapshot. --dry-run prints the restore point, the target and what w
 restore. In an ensemble, start that server first, then the others with empty directories.
 --admin replaces all data in a running server or ensemble. Run it on the leader's host as root
 or the server's user, or pass --auth: digest:USER:PASSWORD, x509: or ip: (the default).
-In both cases, stop your applications first.
+In both cases, stop your applications first, and pass --expire-sessions. Without it, old
+sessions return with their locks until they time out, and a former leader can take over.
 
 --path restores one subtree on a running server using ordinary writes: it creates,
 overwrites and deletes znodes. Versions and sequence counters never decrease. Stop the
@@ -53,8 +58,8 @@ sessions. Without -i, it then waits ten seconds if standard error is a terminal,
 
 ` + momentHelp + `
 The exit status is 1 if the restore fails or is canceled, and 2 for a usage error.`,
-		Example: `  paddock restore --from /var/backups/zookeeper --to /etc/zookeeper/zoo.cfg
-  paddock restore --from /var/backups/zookeeper --at 90m --admin localhost:8080
+		Example: `  paddock restore --from /var/backups/zookeeper --expire-sessions --to /etc/zookeeper/zoo.cfg
+  paddock restore --from /var/backups/zookeeper --at 90m --expire-sessions -i --admin localhost:8080
   paddock restore --from /var/backups/zookeeper --at 90m --path /config -i --server zk1:2181`,
 		Args: r.check,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd.Context()) },
@@ -67,11 +72,15 @@ The exit status is 1 if the restore fails or is canceled, and 2 for a usage erro
 	f.StringSliceVar(&r.admin, "admin", nil, "send the tree to the leader among these admin `SERVERS`: HOST:PORT or URLs")
 	f.StringVar(&r.path, "path", "", "write the subtree at `PATH` to --server")
 	f.BoolVar(&r.options.KeepNew, "keep-new", false, "with --path: do not delete znodes")
+	f.BoolVar(&r.expireSessions, "expire-sessions", false, "with --to or --admin: restore no sessions and no ephemeral znodes")
 	return cmd
 }
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	if r.path != "" && len(args) == 0 && r.to == "" && len(r.admin) == 0 {
+		if r.expireSessions {
+			return errors.New("--expire-sessions is for --to and --admin: --path restores no sessions")
+		}
 		return r.checkWrite(cmd, r.path)
 	}
 	if err := r.checkUnused(cmd.Flags()); err != nil {
@@ -84,6 +93,9 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
 		return errors.New("usage: " + cmd.UseLine())
 	}
+	if r.interactive && *r.from == "-" {
+		return errInputTaken
+	}
 	return nil
 }
 
@@ -92,7 +104,7 @@ func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		forAdmin := f.Name == "auth" || f.Name == "client-configuration" || strings.HasPrefix(f.Name, "tls")
 		switch {
-		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json", "dry-run"}, f.Name):
+		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json", "dry-run", "interactive", "expire-sessions"}, f.Name):
 		case !forAdmin:
 			err = fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", f.Name)
 		case r.to != "":
@@ -114,11 +126,34 @@ func (r *restoreFlags) run(ctx context.Context) error {
 	if r.to != "" {
 		restore = r.offline
 	}
-	done, err := restore(ctx, files)
+	opt := backup.RestoreOptions{DryRun: r.dryRun, ExpireSessions: r.expireSessions}
+	opt.Review = func(plan backup.Restore) error { return r.review(ctx, plan) }
+	done, err := restore(ctx, files, opt)
 	if err != nil {
 		return plainInterrupt(err)
 	}
+	if done.Kept != "" {
+		fmt.Fprintf(os.Stderr, "paddock: %s keeps the replaced data for a day in %s\n", done.Target, done.Kept)
+	} else if r.to == "" && !r.dryRun {
+		printWarning(done.Target + " did not report a copy of the replaced data; see its log")
+	}
 	return output.Restored(os.Stdout, r.json, done, r.dryRun)
+}
+
+// review warns before a full restore and, with --interactive, asks whether to continue.
+func (r *restoreFlags) review(ctx context.Context, plan backup.Restore) error {
+	if len(plan.Ephemerals) > 0 && !r.expireSessions && !r.firstStart {
+		printWarning("this restore brings back ephemeral znodes, such as " + plan.Ephemerals[0] +
+			". An application can mistake them for current locks and lose data; --expire-sessions omits them")
+	}
+	if !r.interactive {
+		return nil
+	}
+	output.RestorePlan(os.Stderr, plan, r.expireSessions)
+	if r.dryRun {
+		return nil
+	}
+	return confirm(ctx, terminal.NewPrompter(os.Stdin, os.Stderr))
 }
 
 func (r *restoreFlags) subtree(ctx context.Context) error {
@@ -133,15 +168,15 @@ func (r *restoreFlags) subtree(ctx context.Context) error {
 	return r.write(ctx, files, c, func([]proto.SessionID) (*undo.Target, error) { return undo.At(ctx, files, r.path, r.at) })
 }
 
-func (r *restoreFlags) offline(ctx context.Context, files *past.Files) (backup.Restore, error) {
+func (r *restoreFlags) offline(ctx context.Context, files *past.Files, opt backup.RestoreOptions) (backup.Restore, error) {
 	to, err := past.Locate(r.to)
 	if err != nil {
 		return backup.Restore{}, fmt.Errorf("--to: %w", err)
 	}
-	return backup.RestoreDir(ctx, files, r.at, to.DataDir, to.LogDir, r.dryRun)
+	return backup.RestoreDir(ctx, files, r.at, to.DataDir, to.LogDir, opt)
 }
 
-func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Restore, error) {
+func (r *restoreFlags) online(ctx context.Context, files *past.Files, opt backup.RestoreOptions) (backup.Restore, error) {
 	if err := load(&r.login); err != nil {
 		return backup.Restore{}, err
 	}
@@ -150,5 +185,5 @@ func (r *restoreFlags) online(ctx context.Context, files *past.Files) (backup.Re
 		header = strings.TrimSpace(a.Scheme + " " + a.Data)
 	}
 	to := control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS(), AsOwner: true}
-	return backup.RestoreOnline(ctx, files, r.at, to, r.dryRun)
+	return backup.RestoreOnline(ctx, files, r.at, to, opt)
 }

@@ -25,14 +25,14 @@ import (
 func undoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "undo PATH --since MOMENT",
-		Short: "restore deleted znodes and previous values",
+		Short: "restore deleted znodes, and previous values or ACLs",
 		Long: `Restore znodes that clients deleted at or below PATH, with their last data, ACL and
 version. The command reads a server's files or a backup and writes to a running server,
 in a single transaction if it fits. It never deletes znodes.
 
 With --values, it also reverts changed znodes to their previous values, unless they were
-changed again after --until or by another session. Without --values, nothing is
-overwritten.
+changed again after --until or by another session. --acls does the same for ACLs, including
+those of ephemeral znodes that still exist. Without these flags, nothing is overwritten.
 
 Reverting an application's own changes can make it repeat finished commands. If the changes
 come from several sessions, choose with -i or --session. Otherwise the command lists the
@@ -42,8 +42,9 @@ sessions, waits ten seconds if standard error is a terminal, and reverts them al
 
 ` + momentHelp + `
 The exit status is 1 if there is nothing to undo, or the command fails or is canceled, and 2 for a usage error.`,
-		Example: `  paddock undo /config -i --since 10m --from /etc/zookeeper/zoo.cfg --server zk1:2181
-  paddock undo /config/db -i --values --since 0x1f --from /etc/zookeeper/zoo.cfg --server zk1:2181`,
+		Example: `  paddock undo /config -i --since 10m
+  paddock undo /config -i --acls --since 10m --auth digest:shop:PASSWORD
+  paddock undo /config/db -i --values --since 0x1f --from /var/backups/zookeeper --server zk1:2181`,
 	}
 	var w writeFlags
 	var s past.Query
@@ -52,7 +53,9 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	f.Var(&s.Since, "since", "undo changes since this point in time")
 	f.Var(&s.Until, "until", "undo changes up to this point in time")
 	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b; separate several with commas", w.setSessions)
-	values := f.Bool("values", false, "also revert changed values")
+	var kinds undo.Kinds
+	f.BoolVar(&kinds.Values, "values", false, "also revert changed values")
+	f.BoolVar(&kinds.ACLs, "acls", false, "also revert changed ACLs")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
 			return errors.New("usage: " + cmd.UseLine())
@@ -72,12 +75,8 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 		}
 		defer c.Close()
 		s.Path = args[0]
-		find := undo.Deleted
-		if *values {
-			find = undo.Changed
-		}
 		return w.write(cmd.Context(), files, c, func(sessions []proto.SessionID) (*undo.Target, error) {
-			return find(cmd.Context(), files, s, sessions...)
+			return undo.Find(cmd.Context(), files, s, kinds, sessions...)
 		})
 	}
 	return cmd
@@ -97,7 +96,7 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	connectFlags(cmd, &w.login)
 	f := cmd.Flags()
 	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "only print what would change")
-	f.BoolVarP(&w.interactive, "interactive", "i", false, "show the affected sessions and a summary, and ask before writing")
+	f.BoolVarP(&w.interactive, "interactive", "i", false, "show what will change, and ask before writing")
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise data and ACL versions")
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; repeated sequence numbers can lose data")
@@ -114,13 +113,15 @@ func (w *writeFlags) setSessions(list string) (err error) {
 	return err
 }
 
+var errInputTaken = errors.New("--interactive and --from - both need standard input: save the archive to a file")
+
 func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	w.namedSource = cmd.Flags().Changed("from")
 	switch f := cmd.Flags(); {
 	case f.Changed("from") != f.Changed("server"): // a default could mix the data of two servers
 		return errors.New("give both --from (the files to read) and --server (the server to write to)")
 	case w.interactive && f.Lookup("from").Value.String() == "-":
-		return errors.New("--interactive and --from - both need standard input: save the archive to a file")
+		return errInputTaken
 	case w.options.MaxRaise < 1 || w.options.MaxRequest < 1:
 		return errors.New("--max-raise and --max-request must be positive")
 	}
@@ -161,9 +162,9 @@ func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr erro
 
 // write writes the znodes that read gets from the files.
 func (w *writeFlags) write(ctx context.Context, files *past.Files, c *zk.Client, read targetReader) error {
-	authors, err := files.Authors(nil)
+	authors, err := files.RecentAuthors(ctx)
 	if err != nil {
-		return err
+		return plainInterrupt(err)
 	}
 	r := review{writeFlags: w, client: c, authors: authors, prompt: terminal.NewPrompter(os.Stdin, os.Stderr)}
 	target, err := r.target(ctx, read)

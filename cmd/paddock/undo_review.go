@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,7 @@ func (r *review) target(ctx context.Context, read targetReader) (*undo.Target, e
 		return nil, err
 	}
 	sessions := target.Sessions()
+	undo.SortByDepth(sessions)
 	r.risky = len(sessions) > 1 && r.sessions == nil
 	switch {
 	case r.risky:
@@ -92,32 +94,49 @@ func (r *review) approvedPlan(ctx context.Context, target *undo.Target) (*undo.P
 	if err != nil || r.dryRun {
 		return plan, err
 	}
-	pause := r.confirm
-	if !r.interactive {
-		if !r.risky || !terminal.Is(os.Stderr) {
-			return plan, nil
-		}
-		pause = waitForCancel
+	if !r.interactive && (!r.risky || !terminal.Is(os.Stderr)) {
+		return plan, nil
 	}
+	seen := map[string]bool{}
+	changes := newChanges(plan, seen)
 	for {
-		deletions, warnings := plan.Summary().Deleted, len(r.warned)
+		warnings := len(r.warned)
 		fmt.Fprintf(os.Stderr, "Planned for %s: %s\n", r.login.Servers, output.UndoSummary(plan))
-		if err := pause(ctx); err != nil {
-			return nil, nothingWritten(err)
+		output.FirstLines(os.Stderr, changes)
+		if r.interactive {
+			err = confirm(ctx, r.prompt)
+		} else {
+			err = waitForCancel(ctx)
+		}
+		if err != nil {
+			return nil, err
 		}
 		// Any write or ended session during the pause has made the plan stale.
 		plan, err = r.plan(ctx, target)
-		switch {
-		case err != nil || !r.interactive:
+		if err != nil || !r.interactive {
 			return plan, err
-		case plan.Summary().Deleted > deletions:
-			fmt.Fprintln(os.Stderr, "The subtree has changed, and more znodes would now be deleted.")
+		}
+		changes = newChanges(plan, seen)
+		switch {
+		case len(changes) > 0:
+			fmt.Fprintln(os.Stderr, "The subtree has changed; the additional writes are listed below.")
 		case len(r.warned) > warnings:
 			fmt.Fprintln(os.Stderr, "The subtree has changed; see the new warning above.")
 		default:
 			return plan, nil
 		}
 	}
+}
+
+// newChanges describes the changes of a plan that are not in seen, and adds them to it.
+func newChanges(plan *undo.Plan, seen map[string]bool) (lines []string) {
+	for _, c := range plan.Changes() {
+		if line := string(c.Action) + " " + c.Path; !seen[line] {
+			seen[line] = true
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }
 
 func (r *review) plan(ctx context.Context, target *undo.Target) (*undo.Plan, error) {
@@ -150,12 +169,12 @@ func (r *review) warn(text string, sessions []undo.Session) {
 	}
 }
 
-func (r *review) confirm(ctx context.Context) error {
-	answer, err := r.prompt.Ask(ctx, "Continue? [y/N]")
-	if err != nil || strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes") {
-		return err
+func confirm(ctx context.Context, prompt *terminal.Prompter) error {
+	answer, err := prompt.Ask(ctx, "Continue? [y/N]")
+	if strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes") {
+		return nil
 	}
-	return errors.New("the answer was not y or yes")
+	return nothingWritten(cmp.Or(err, errors.New("the answer was not y or yes")))
 }
 
 func waitForCancel(ctx context.Context) error {
@@ -164,7 +183,7 @@ func waitForCancel(ctx context.Context) error {
 	case <-time.After(cancelTime):
 		return nil
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return nothingWritten(context.Cause(ctx))
 	}
 }
 

@@ -80,21 +80,23 @@ func TestReviewWithoutATerminal(t *testing.T) {
 		status           int
 		children, stderr string
 	}{
-		"no flag":         {undoApp, "n\n", 0, "data job live", "session=OPERATOR deleted=1"},
-		"a list":          {undoApp + " --session 0x1,OPERATOR", "", 0, "data live", "after the recovery:\n  session=APP ephemeral=1"},
-		"a bad list":      {undoApp + " --session OPERATOR,", "", 2, "live", "no session id"},
-		"only ephemerals": {"undo /app/lock --since 1h", "", 1, "live", "may need a restart"},
-		"one chosen":      {undoApp + " -i", "OPERATOR\ny\n", 0, "data live", "1 created"},
-		"two chosen":      {undoApp + " -i", "OPERATOR, APP\r\nYES", 0, "data job live", "2 created"},
-		"all chosen":      {undoApp + " -i", "all\ny\n", 0, "data job live", "2 created"},
-		"chosen by flag":  {undoApp + " -i --session APP", "y\n", 0, "job live", "session=APP deleted=1"},
-		"a dry run":       {undoApp + " -i -n", "all\n", 0, "live", "2 sessions"},
-		"no answer":       {undoApp + " -i", "", 1, "live", "no answer"},
-		"an empty choice": {undoApp + " -i", "\ny\n", 1, "live", "nothing was written"},
-		"a wrong choice":  {undoApp + " -i", "0\ny\n", 1, "live", "made none of these"},
-		"no consent":      {undoApp + " -i", "all\n\n", 1, "live", "nothing was written"},
-		"a rollback":      {restoreApp + " --keep-new", "", 0, "data job live", "first:\n  session=APP ephemeral=1"},
-		"no rollback":     {restoreApp + " -i", "", 1, "live", "may need a restart"},
+		"no flag":          {undoApp, "n\n", 0, "data job live", "session=OPERATOR deleted=1"},
+		"a list":           {undoApp + " --session 0x1,OPERATOR", "", 0, "data live", "after the recovery:\n  session=APP ephemeral=1"},
+		"a bad list":       {undoApp + " --session OPERATOR,", "", 2, "live", "no session id"},
+		"only ephemerals":  {"undo /app/lock --since 1h", "", 1, "live", "may need a restart"},
+		"one chosen":       {undoApp + " -i", "OPERATOR\ny\n", 0, "data live", "1 created"},
+		"two chosen":       {undoApp + " -i", "OPERATOR, APP\r\nYES", 0, "data job live", "2 created"},
+		"all chosen":       {undoApp + " -i", "all\ny\n", 0, "data job live", "2 created"},
+		"chosen by flag":   {undoApp + " -i --session APP", "y\n", 0, "job live", "session=APP deleted=1"},
+		"the paths":        {undoApp + " -i", "all\n", 1, "live", "\n  create /app/data\n  create /app/job\nContinue?"},
+		"the newest first": {undoApp + " -n", "", 0, "live", "-i:\n  session=OPERATOR"},
+		"a dry run":        {undoApp + " -i -n", "all\n", 0, "live", "2 sessions"},
+		"no answer":        {undoApp + " -i", "", 1, "live", "no answer"},
+		"an empty choice":  {undoApp + " -i", "\ny\n", 1, "live", "nothing was written"},
+		"a wrong choice":   {undoApp + " -i", "0\ny\n", 1, "live", "made none of these"},
+		"no consent":       {undoApp + " -i", "all\n\n", 1, "live", "nothing was written"},
+		"a rollback":       {restoreApp + " --keep-new", "", 0, "data job live", "first:\n  session=APP ephemeral=1"},
+		"no rollback":      {restoreApp + " -i", "", 1, "live", "may need a restart"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newAccident(t)
@@ -150,11 +152,61 @@ func TestReviewAsksAgainBeforeDeletingMore(t *testing.T) {
 	p, screen := showingProgress(t, cmd, "Continue?")
 	a.create(0, "/app/new")
 	fmt.Fprintln(keyboard, "y")
-	screen.Await(t, "more znodes would now be deleted")
+	screen.Await(t, "delete /app/new")
 	_, err = a.app.Set(t.Context(), "/app/new", nil, 0) // would stop a stale plan
 	must(t, err)
 	fmt.Fprintln(keyboard, "y")
 	a.expect(p.Wait(t), 0, "data job live")
+}
+
+func TestReviewAsksAgainBeforeOtherWrites(t *testing.T) {
+	t.Parallel()
+	a := newAccident(t)
+	cmd := a.command(restoreApp + " -i")
+	keyboard, err := cmd.StdinPipe()
+	must(t, err)
+	p, screen := showingProgress(t, cmd, "Continue?")
+	_, err = a.app.Set(t.Context(), "/app", []byte("new"), -1)
+	must(t, err)
+	fmt.Fprintln(keyboard, "y")
+	screen.Await(t, "set /app")
+	_, err = a.app.SetACL(t.Context(), "/app", []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}}, -1)
+	must(t, err)
+	fmt.Fprintln(keyboard, "y")
+	screen.Await(t, "setAcl /app")
+	fmt.Fprintln(keyboard, "n")
+	a.expect(p.Wait(t), 1, "live")
+}
+
+func TestReviewOfAFullRestore(t *testing.T) {
+	t.Parallel()
+	a := newAccident(t)
+	for name, c := range map[string]struct {
+		flags, input, stdout, stderr string
+		warns, writes                bool
+	}{
+		"no flag":   {"", "", "sessions=2", "/app/live", true, true},
+		"confirmed": {"-i --expire-sessions", "y\n", "sessions=0", "to omit: 2\n  /app/live\n  /app/lock\n", false, true},
+		"declined":  {"-i", "n\n", "", "at least 3\nEphemeral znodes to restore: 2", true, false},
+		"a dry run": {"-i -n --expire-sessions", "", "would_restore", "all data to BEFORE", false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var stdout, stderr strings.Builder
+			to := t.TempDir()
+			cmd := paddock(append(strings.Fields(a.expand("restore --at BEFORE "+c.flags)), "--from", a.server.DataDir, "--to", to)...)
+			cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(c.input), &stdout, &stderr
+			err := cmd.Run()
+			if (err != nil) != (c.stdout == "") || !strings.Contains(stdout.String(), c.stdout) {
+				t.Errorf("error %v and output %q, want %q", err, &stdout, c.stdout)
+			}
+			if got := stderr.String(); !strings.Contains(got, a.expand(c.stderr)) || strings.Contains(got, "--expire-sessions") != c.warns {
+				t.Errorf("standard error is\n%s", got)
+			}
+			if _, err := os.Stat(to + "/version-2"); (err == nil) != c.writes {
+				t.Errorf("the target's data: %v", err)
+			}
+		})
+	}
 }
 
 func TestReviewAsksAgainIfAnApplicationStarts(t *testing.T) {

@@ -50,7 +50,7 @@ func (c *cluster) restore(from string, sids ...int) {
 	c.t.Helper()
 	for _, sid := range sids {
 		c.wipe(sid)
-		_, err := backup.RestoreDir(c.t.Context(), &past.Files{DataDir: from}, past.Moment{}, c.data(sid), c.data(sid), false)
+		_, err := backup.RestoreDir(c.t.Context(), &past.Files{DataDir: from}, past.Moment{}, c.data(sid), c.data(sid), backup.RestoreOptions{})
 		c.must(err)
 	}
 }
@@ -403,7 +403,7 @@ func TestNoteOutlivesItsData(t *testing.T) {
 				c.must(os.Remove(f))
 			}
 		}
-		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: early}, past.Moment{}, c.data(1), c.data(1), false)
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: early}, past.Moment{}, c.data(1), c.data(1), backup.RestoreOptions{})
 		c.must(err)
 		c.Start(1, 2)
 		c.Leader()

@@ -3,6 +3,7 @@
 package output
 
 import (
+	"fmt"
 	"io"
 	"time"
 
@@ -83,6 +84,20 @@ func Chain(w io.Writer, json bool, path string) error {
 		return err
 	}
 	return r.Flush()
+}
+
+// RestorePlan describes a restore of the whole tree before the user confirms it.
+func RestorePlan(w io.Writer, plan backup.Restore, expireSessions bool) {
+	fmt.Fprintf(w, "Planned for %s: restore all data to %s\n", plan.Target, plan.Point)
+	if plan.GivenUp > 0 { // 0 may only mean that the files end there
+		fmt.Fprintf(w, "Transactions to discard: at least %d\n", plan.GivenUp)
+	}
+	verb := "restore"
+	if expireSessions {
+		verb = "omit"
+	}
+	fmt.Fprintf(w, "Ephemeral znodes to %s: %d\n", verb, len(plan.Ephemerals))
+	FirstLines(w, plan.Ephemerals)
 }
 
 // Restored prints the report of a restore of the whole tree. A dry run also says what it would replace.

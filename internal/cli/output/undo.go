@@ -64,3 +64,14 @@ func UndoScope(w io.Writer, p *undo.Plan, server string) {
 	}
 	fmt.Fprintln(w, ".")
 }
+
+// FirstLines prints as much of a list as fits above a question.
+func FirstLines(w io.Writer, lines []string) {
+	const limit = 10
+	for _, line := range lines[:min(len(lines), limit)] {
+		fmt.Fprintln(w, " ", line)
+	}
+	if len(lines) > limit {
+		fmt.Fprintf(w, "  and %d more\n", len(lines)-limit)
+	}
+}

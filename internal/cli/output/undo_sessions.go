@@ -34,7 +34,7 @@ func UndoSessions(w io.Writer, list []undo.Session, authors past.Authors) {
 func undoSessionFields(s undo.Session, authors past.Authors) []any {
 	by := authors(int64(s.ID), s.Last.Zxid)
 	fields := []any{"session", s.ID.String()}
-	for _, f := range [][2]any{{"deleted", s.Deleted}, {"set", s.Set}, {"ephemeral", s.Ephemeral}, {"user", by.User}, {"address", by.Address}} {
+	for _, f := range [][2]any{{"deleted", s.Deleted}, {"set", s.Set}, {"acls", s.ACLs}, {"ephemeral", s.Ephemeral}, {"user", by.User}, {"address", by.Address}} {
 		if f[1] != 0 && f[1] != "" {
 			fields = append(fields, f[0], f[1])
 		}
@@ -48,7 +48,7 @@ func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]an
 		by := authors(int64(s.ID), s.Last.Zxid)
 		objects = append(objects, map[string]any{
 			"session": s.ID.String(), "user": by.User, "address": by.Address,
-			"deletions": s.Deleted, "valueChanges": s.Set, "ephemerals": s.Ephemeral,
+			"deletions": s.Deleted, "valueChanges": s.Set, "aclChanges": s.ACLs, "ephemerals": s.Ephemeral,
 			"first": past.Stamp(s.First.Time.UnixMilli()), "last": past.Stamp(s.Last.Time.UnixMilli()),
 			"paths": s.Paths, "morePaths": s.MorePaths,
 		})

@@ -5,6 +5,7 @@ package audit
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func (s *Sessions) Read(r io.Reader) (n int, err error) {
 
 // ReadRotated reads each path, path.1, path.2 and so on, and counts the lines that name a client.
 // During a rotation, any one of the names may be missing.
-func (s *Sessions) ReadRotated(paths ...string) (total int, err error) {
+func (s *Sessions) ReadRotated(ctx context.Context, paths ...string) (total int, err error) {
 	for _, path := range paths {
 		for i, name, missing := 1, path, 0; missing < 2; i, name = i+1, fmt.Sprintf("%s.%d", path, i) {
 			f, err := os.Open(name)
@@ -90,11 +91,12 @@ func (s *Sessions) ReadRotated(paths ...string) (total int, err error) {
 			} else if err != nil {
 				return total, err
 			}
+			defer context.AfterFunc(ctx, func() { f.Close() })()
 			n, err := s.Read(f)
 			f.Close()
 			total += n
 			if err != nil {
-				return total, fmt.Errorf("%s: %w", name, err)
+				return total, fmt.Errorf("%s: %w", name, cmp.Or(ctx.Err(), err))
 			}
 		}
 	}

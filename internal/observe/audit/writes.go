@@ -3,6 +3,7 @@
 package audit
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -54,7 +55,7 @@ func WriteLogFiles(path string) logging.Rotation {
 // ContinueWriteLog returns a WriteLog that remembers the files at path, and appends to file, which must not block.
 func ContinueWriteLog(path string, file io.Writer) (*WriteLog, error) {
 	var earlier Sessions
-	if _, err := earlier.ReadRotated(path); err != nil {
+	if _, err := earlier.ReadRotated(context.Background(), path); err != nil {
 		return nil, err
 	}
 	info, err := os.Stat(path)

@@ -60,7 +60,7 @@ func TestSecondRun(t *testing.T) {
 			wantState(t, dir, opt.DataDir, storage.Latest)
 			restoreDir(t, dir, past.AtZxid(0x20), t.TempDir())
 			to := t.TempDir()
-			if _, err := RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(0x35), to, to, false); errors.Is(err, past.ErrNotCovered) != c.gap {
+			if _, err := RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(0x35), to, to, RestoreOptions{}); errors.Is(err, past.ErrNotCovered) != c.gap {
 				t.Errorf("restoring 0x35: %v", err)
 			}
 			for _, name := range before {

@@ -23,7 +23,7 @@ func TestWrongRestoreToADirectoryIsCorrected(t *testing.T) {
 		backUp(t, ofServer(t, s), dir)
 		empty(t, s)
 		restore := func(z proto.Zxid, dryRun bool) (Restore, error) {
-			return RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(z), s.DataDir, "", dryRun)
+			return RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(z), s.DataDir, "", RestoreOptions{DryRun: dryRun})
 		}
 		restoreDir(t, dir, past.Moment{}, s.DataDir)
 		restoreDir(t, dir, past.AtZxid(first), s.DataDir)
@@ -53,13 +53,13 @@ func TestRestoreSparesADirectoryThatApacheMayUse(t *testing.T) {
 	from, to, later := early(t), t.TempDir(), time.Now().Add(time.Minute)
 	restoreDir(t, from, past.Moment{}, to)
 	must(t, os.Chtimes(filepath.Join(to, versionDir, "snapshot.21"), later, later))
-	_, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, "", false)
+	_, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, "", RestoreOptions{})
 	wantError(t, err, "is not empty")
 }
 
 func TestDryRunCreatesNothing(t *testing.T) {
 	parent := t.TempDir()
-	r, err := RestoreDir(t.Context(), &past.Files{DataDir: early(t)}, past.AtZxid(0x1d), filepath.Join(parent, "new"), "", true)
+	r, err := RestoreDir(t.Context(), &past.Files{DataDir: early(t)}, past.AtZxid(0x1d), filepath.Join(parent, "new"), "", RestoreOptions{DryRun: true})
 	if err != nil || r.GivenUp != 3 || r.Replaced || names(t, parent) != "" {
 		t.Errorf("%#v, %v, with %s", r, err, names(t, parent))
 	}
@@ -76,7 +76,7 @@ func TestWrongRestoreOfAnEnsembleIsCorrected(t *testing.T) {
 		for _, s := range e.Servers {
 			to.Servers = append(to.Servers, startAdmin(t, s))
 		}
-		r, err := RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to, true)
+		r, err := RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), to, RestoreOptions{DryRun: true})
 		if err != nil || r.Target != to.Servers[leader.ID-1] || r.From != third || r.GivenUp != int64(third-first) || r.HadZnodes != r.Znodes+2 {
 			t.Errorf("the dry run: %#v, %v", r, err)
 		}
@@ -85,7 +85,7 @@ func TestWrongRestoreOfAnEnsembleIsCorrected(t *testing.T) {
 			from string
 			at   proto.Zxid
 		}{{dir, first}, {dir, second}, {leader.DataDir, third}} {
-			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: step.from}, past.AtZxid(step.at), to, false)
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: step.from}, past.AtZxid(step.at), to, RestoreOptions{})
 			must(t, err)
 		}
 		e.Leader()
@@ -98,7 +98,7 @@ func TestSnapshotAfterARestoreKeepsItsTime(t *testing.T) {
 		s := servertest.Start(t, settings())
 		kept, _ := create(t, s, "/kept"), create(t, s, "/undone")
 		files := &past.Files{DataDir: s.DataDir}
-		_, err := RestoreOnline(t.Context(), files, past.AtZxid(kept), control.Admin{Dial: testnet.NetDial(t), Authorization: "ip", Servers: []string{startAdmin(t, s)}}, false)
+		_, err := RestoreOnline(t.Context(), files, past.AtZxid(kept), control.Admin{Dial: testnet.NetDial(t), Authorization: "ip", Servers: []string{startAdmin(t, s)}}, RestoreOptions{})
 		must(t, err)
 		restored, err := files.Resolve(t.Context(), past.Moment{})
 		must(t, err)

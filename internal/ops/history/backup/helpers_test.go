@@ -143,7 +143,7 @@ func create(t *testing.T, s *servertest.Server, path string) proto.Zxid {
 
 func restoreDir(t *testing.T, from string, at past.Moment, to string) past.Summary {
 	t.Helper()
-	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to, false)
+	r, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, at, to, to, RestoreOptions{})
 	must(t, err)
 	return r.Summary
 }

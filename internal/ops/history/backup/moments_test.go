@@ -47,22 +47,22 @@ func TestRestoreToAWrongTimeIsCorrected(t *testing.T) {
 				wrong := idleMoment()
 				create(t, leader(), "/second")
 
-				_, err := RestoreOnline(t.Context(), files, lastYear, to, false)
+				_, err := RestoreOnline(t.Context(), files, lastYear, to, RestoreOptions{})
 				wantError(t, err, "before the first transaction")
 				_, err = undo.At(t.Context(), files, "/", lastYear)
 				wantError(t, err, "before the first transaction")
 				wantChildren(t, "first second", leader())
 
 				right := idleMoment() // after the last transaction
-				_, err = RestoreOnline(t.Context(), files, wrong, to, false)
+				_, err = RestoreOnline(t.Context(), files, wrong, to, RestoreOptions{})
 				must(t, err)
 				wantChildren(t, "first", leader())
-				_, err = undo.Deleted(t.Context(), files, past.Query{Path: "/", Since: lastYear})
+				_, err = undo.Find(t.Context(), files, past.Query{Path: "/", Since: lastYear}, undo.Kinds{})
 				if !errors.Is(err, undo.ErrNothingDeleted) || strings.Contains(err.Error(), "lack") {
 					t.Errorf("undo takes the restore for lost logs: %v", err)
 				}
 
-				_, err = RestoreOnline(t.Context(), files, right, to, false)
+				_, err = RestoreOnline(t.Context(), files, right, to, RestoreOptions{})
 				must(t, err)
 				wantChildren(t, "first second", leader())
 			})
@@ -77,12 +77,12 @@ func TestFilesThatBeginTooLateNameHandover(t *testing.T) {
 		leader, emptied := e.Server(e.Leader()), e.Server(e.Leader()%3+1)
 		first := create(t, leader, "/first")
 		create(t, leader, "/second")
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: leader.DataDir}, past.Moment{}, adminOf(t, leader), false)
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: leader.DataDir}, past.Moment{}, adminOf(t, leader), RestoreOptions{})
 		must(t, err)
 		empty(t, emptied)
 		e.Start(emptied.ID)
 		to := adminOf(t, e.Server(e.Leader()))
-		_, err = RestoreOnline(t.Context(), &past.Files{DataDir: emptied.DataDir}, past.AtZxid(first), to, false)
+		_, err = RestoreOnline(t.Context(), &past.Files{DataDir: emptied.DataDir}, past.AtZxid(first), to, RestoreOptions{})
 		wantError(t, err, "paddock handover")
 	})
 }

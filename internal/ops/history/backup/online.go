@@ -24,7 +24,7 @@ import (
 
 // RestoreOnline replaces the data of running servers by the tree at a moment. It sends it to the one that leads.
 // A dry run builds the tree and asks the servers how far they are, but sends nothing.
-func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to control.Admin, dryRun bool) (r Restore, err error) {
+func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to control.Admin, opt RestoreOptions) (r Restore, err error) {
 	all, err := to.URLs()
 	if err != nil {
 		return r, err
@@ -37,14 +37,14 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 	if err := warnOfOtherEnsemble(ctx, from, to, leader); err != nil {
 		return r, err
 	}
-	state, z, err := r.load(ctx, from, at, r.From)
+	state, z, err := r.load(ctx, from, at, r.From, opt)
 	if errors.Is(err, past.ErrNotCovered) && now.Server.Mode == "leader" && !isBackup(ctx, from) {
 		return r, fmt.Errorf("%w\n%s", err, adviceOtherMember)
 	}
 	if err != nil {
 		return r, err
 	}
-	if dryRun {
+	if opt.DryRun {
 		state.Close()
 		return r, nil
 	}
@@ -59,7 +59,7 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 	}
 	defer progress.Or(from.Progress).Clear()
 	for attempt := 1; ; attempt++ {
-		moved, err := post(ctx, to, from, leader, path)
+		moved, err := r.post(ctx, to, from, leader, path)
 		if err == nil {
 			return r, nil
 		}
@@ -138,7 +138,7 @@ func findLeader(ctx context.Context, a control.Admin, all []*url.URL) (leader *u
 }
 
 // post sends a snapshot. tryNext reports that this server has restored nothing, and another may lead.
-func post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, path string) (tryNext bool, err error) {
+func (r *Restore) post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, path string) (tryNext bool, err error) {
 	f, err := vfs.Open(from.FS(ctx), path)
 	if err != nil {
 		return false, err
@@ -154,28 +154,30 @@ func post(ctx context.Context, a control.Admin, from *past.Files, u *url.URL, pa
 	// With Expect, a server refuses before the snapshot is sent.
 	req.Header = http.Header{"Authorization": {a.Authorization}, "Content-Type": {"application/octet-stream"}, "Expect": {"100-continue"}}
 	progress.Or(from.Progress).Start("sending", req.ContentLength, "bytes")
-	err = a.Do(req, "restore", nil)
+	var response struct{ Kept string }
+	err = a.Do(req, "restore", &response)
+	r.Target, r.Kept = u.Host, response.Kept
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return true, err
 	}
-	switch r, refused := errors.AsType[*control.Refusal](err); {
+	switch refusal, refused := errors.AsType[*control.Refusal](err); {
 	case err == nil:
 		return false, nil
 	case !refused:
 		return false, fmt.Errorf("%v (the servers have either the old data or the restored data: repeat the command)", err)
-	case r.Status == http.StatusOK, r.Status == http.StatusConflict: // it has no leader, or follows
-		return true, r
+	case refusal.Status == http.StatusOK, refusal.Status == http.StatusConflict: // it has no leader, or follows
+		return true, refusal
 	default:
-		why := cmp.Or(advice[r.Status], r.Text)
-		if rights := control.Advice(r); control.Unauthorized(r) {
+		why := cmp.Or(advice[refusal.Status], refusal.Text)
+		if rights := control.Advice(refusal); control.Unauthorized(refusal) {
 			why = rights
 		} else if rights != "" {
 			why += "; " + rights
 		}
-		if r.RetryAfter != "" {
-			why = "admin.rateLimiterIntervalInMS allows the next restore in " + r.RetryAfter + " s"
+		if refusal.RetryAfter != "" {
+			why = "admin.rateLimiterIntervalInMS allows the next restore in " + refusal.RetryAfter + " s"
 		}
-		return false, fmt.Errorf("%d %s: %s", r.Status, http.StatusText(r.Status), why)
+		return false, fmt.Errorf("%d %s: %s", refusal.Status, http.StatusText(refusal.Status), why)
 	}
 }
 

@@ -124,7 +124,7 @@ func TestOnlineWarnsOfAnotherEnsemble(t *testing.T) {
 			}
 			warned := false
 			files := &past.Files{DataDir: early(t), Warn: func(text string) { warned = strings.Contains(text, "another ensemble") }}
-			_, err := RestoreOnline(t.Context(), files, past.Moment{}, to, true)
+			_, err := RestoreOnline(t.Context(), files, past.Moment{}, to, RestoreOptions{DryRun: true})
 			if err != nil || warned != hasData {
 				t.Errorf("with data: %v; a warning: %v; %v", hasData, warned, err)
 			}
@@ -134,7 +134,7 @@ func TestOnlineWarnsOfAnotherEnsemble(t *testing.T) {
 
 func TestOnlineSaysWhereAnAdminServerListens(t *testing.T) {
 	refuse := func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
-	_, err := RestoreOnline(t.Context(), nil, past.Moment{}, control.Admin{Dial: refuse, Servers: []string{"zk1:8080", "zk2:8080"}}, false)
+	_, err := RestoreOnline(t.Context(), nil, past.Moment{}, control.Admin{Dial: refuse, Servers: []string{"zk1:8080", "zk2:8080"}}, RestoreOptions{})
 	wantError(t, err, "own host, with --admin localhost:8080")
 }
 
@@ -143,7 +143,7 @@ func TestOnlineRefusesTwoLeaders(t *testing.T) {
 		a, b := servertest.Start(t, settings()), servertest.Start(t, settings())
 		create(t, a, "/kept")
 		both := control.Admin{Dial: testnet.NetDial(t), Servers: []string{startAdmin(t, a), startAdmin(t, b)}, Authorization: "ip"}
-		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, both, false)
+		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, both, RestoreOptions{})
 		wantError(t, err, "both lead")
 		wantChildren(t, "kept", a)
 	})

@@ -31,7 +31,7 @@ func TestRestoreByRootKeepsTheOwner(t *testing.T) {
 		return nil
 	}
 	for range 2 { // the second restore sets the first aside
-		_, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, dataDir, logDir, false)
+		_, err := RestoreDir(t.Context(), &past.Files{DataDir: from}, past.Moment{}, dataDir, logDir, RestoreOptions{})
 		must(t, err)
 		must(t, filepath.WalkDir(dataDir, checkOwner))
 		must(t, filepath.WalkDir(logDir, checkOwner))

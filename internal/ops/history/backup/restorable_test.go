@@ -66,7 +66,7 @@ func TestRestoredServerHasNoLogs(t *testing.T) {
 		s := servertest.Start(t, settings())
 		to := control.Admin{Dial: testnet.NetDial(t), Authorization: "ip", Servers: []string{startAdmin(t, s)}}
 		for _, from := range []string{early(t), recorded(t, "rolled-standalone")} {
-			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, false)
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: from}, past.Moment{}, to, RestoreOptions{})
 			must(t, err)
 			dir := t.TempDir()
 			backUp(t, ofServer(t, s), dir)

@@ -37,16 +37,30 @@ type Restore struct {
 	HadZnodes int        // 0 if that is not known
 	// GivenUp counts the transactions after the moment: those in the files, and the target's later zxids.
 	GivenUp int64
+
+	Ephemerals []string // the sorted paths at the moment, even if they are not restored
+	Kept       string   // where the leader keeps the replaced data, if it has reported that
+}
+
+// RestoreOptions shape a restore of the whole tree.
+type RestoreOptions struct {
+	DryRun         bool
+	ExpireSessions bool                // omit all sessions and ephemeral znodes
+	Review         func(Restore) error // if not nil, it runs before any write, and its error cancels the restore
 }
 
 // load returns the tree at a moment, and the zxid for its snapshot. written is the last zxid that clients have written to the target.
-func (r *Restore) load(ctx context.Context, from *past.Files, at past.Moment, written proto.Zxid) (*past.State, proto.Zxid, error) {
+func (r *Restore) load(ctx context.Context, from *past.Files, at past.Moment, written proto.Zxid, opt RestoreOptions) (*past.State, proto.Zxid, error) {
 	if err := from.CheckBegun(ctx, at); err != nil {
 		return nil, 0, err
 	}
 	state, err := from.Tree(ctx, at)
 	if err != nil {
 		return nil, 0, err
+	}
+	r.Ephemerals = state.Ephemerals()
+	if opt.ExpireSessions {
+		state.ExpireSessions()
 	}
 	r.Summary = state.Summary()
 	last := state.Point
@@ -63,18 +77,24 @@ func (r *Restore) load(ctx context.Context, from *past.Files, at past.Moment, wr
 		r.GivenUp += int64(written.Counter())
 		from.Warnf("the target has had elections since the files end: it may give up more than %d transactions", r.GivenUp)
 	}
+	if opt.Review != nil {
+		if err := opt.Review(*r); err != nil {
+			state.Close()
+			return nil, 0, err
+		}
+	}
 	return state, nextZxid(state.Zxid, end), nil
 }
 
 // RestoreDir puts the tree at a moment into the directories of a stopped server. They must hold no data, or
 // only the tree of an earlier restore. logDir "" is dataDir. The tree appears by one rename, or not at all.
 // A dry run makes the same checks, and changes nothing.
-func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string, dryRun bool) (r Restore, err error) {
+func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, logDir string, opt RestoreOptions) (r Restore, err error) {
 	logDir = cmp.Or(logDir, dataDir)
 	dirs := slices.Compact([]string{filepath.Clean(dataDir), filepath.Clean(logDir)})
 	r.Target = strings.Join(dirs, ",")
 	for _, dir := range dirs {
-		if _, err := os.Stat(filepath.Join(dir, dirlock.Name)); dryRun && errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(dir, dirlock.Name)); opt.DryRun && errors.Is(err, fs.ErrNotExist) {
 			continue // nobody holds it, and a claim would create it
 		}
 		unlock, err := claim(dir)
@@ -91,12 +111,12 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 	} else if err != nil {
 		return r, err
 	}
-	state, z, err := r.load(ctx, from, at, 0)
+	state, z, err := r.load(ctx, from, at, 0, opt)
 	if err != nil {
 		return r, err
 	}
 	defer state.Close()
-	if dryRun {
+	if opt.DryRun {
 		return r, nil
 	}
 	stage := filepath.Join(dataDir, "tmp-restore")

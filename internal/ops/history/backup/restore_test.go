@@ -117,7 +117,7 @@ func TestEnsemble(t *testing.T) {
 		follower := to
 		follower.Servers = to.Servers[1:2]
 		advice := fmt.Sprintf("the leader is server %d: run the command on its host, 127.0.0.1", e.Leader())
-		_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), follower, false)
+		_, err = RestoreOnline(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(first), follower, RestoreOptions{})
 		wantError(t, err, advice)
 		_, err = follower.Followers(t.Context())
 		wantError(t, err, advice)
@@ -125,7 +125,7 @@ func TestEnsemble(t *testing.T) {
 			if strings.Contains(text, "ensemble") {
 				t.Errorf("the backup that the ensemble was restored from gets the warning %q", text)
 			}
-		}}, past.AtZxid(first), to, false)
+		}}, past.AtZxid(first), to, RestoreOptions{})
 		must(t, err)
 		e.Leader()
 		wantChildren(t, "first", e.Servers...)
@@ -169,7 +169,7 @@ func TestOnlineRefusesApachesServer(t *testing.T) {
 		s := servertest.Start(t, settings())
 		create(t, s, "/kept")
 		for _, servers := range [][]string{{apache}, {startAdmin(t, s), apache}} {
-			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Dial: testnet.NetDial(t), Servers: servers, Authorization: "ip"}, false)
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: early(t)}, past.Moment{}, control.Admin{Dial: testnet.NetDial(t), Servers: servers, Authorization: "ip"}, RestoreOptions{})
 			wantError(t, err, "not paddock")
 		}
 		wantChildren(t, "kept", s)
@@ -190,7 +190,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 		addr := startAdmin(t, s)
 		restore := func(server, auth string) error {
 			to := control.Admin{Dial: testnet.NetDial(t), Servers: []string{server}, Authorization: auth, TLS: func(string) *tls.Config { return ca.Client(nil) }}
-			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, false)
+			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, RestoreOptions{})
 			return err
 		}
 		wantError(t, restore(addr, "ip"), "403 Forbidden: --auth")
@@ -210,7 +210,7 @@ func TestRestoreOverwritesNothing(t *testing.T) {
 		{from.DataDir, fresh, "is a backup"},
 		{filepath.Join(fresh, versionDir), fresh, "version-2"},
 	} {
-		_, err := RestoreDir(t.Context(), from, past.Moment{}, c.dataDir, c.logDir, false)
+		_, err := RestoreDir(t.Context(), from, past.Moment{}, c.dataDir, c.logDir, RestoreOptions{})
 		wantError(t, err, c.problem)
 	}
 }
@@ -227,7 +227,7 @@ func TestClaim(t *testing.T) {
 	defer unlock()
 	_, err = Claim(dir)
 	wantError(t, err, "the same lock")
-	_, err = RestoreDir(t.Context(), from, past.Moment{}, t.TempDir(), dir, false)
+	_, err = RestoreDir(t.Context(), from, past.Moment{}, t.TempDir(), dir, RestoreOptions{})
 	wantError(t, err, "the same lock")
 }
 
@@ -240,7 +240,7 @@ func TestRestoreBeforeDamage(t *testing.T) {
 func TestRestoreLeavesMemoryForTheServer(t *testing.T) {
 	from, to := &past.Files{DataDir: early(t)}, t.TempDir()
 	from.Memory.Available = func() int64 { return 30 << 20 }
-	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to, false); err != memlimit.ErrLow || names(t, to) != "paddock.lock" {
+	if _, err := RestoreDir(t.Context(), from, past.Moment{}, to, to, RestoreOptions{}); err != memlimit.ErrLow || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}
 }
@@ -261,7 +261,7 @@ func (c endsWithFile) Err() error {
 func TestInterruptedRestoreLeavesNothing(t *testing.T) {
 	to := t.TempDir()
 	ctx := endsWithFile{t.Context(), filepath.Join(to, "*", versionDir, "*")}
-	_, err := RestoreDir(ctx, &past.Files{DataDir: early(t)}, past.Moment{}, to, to, false)
+	_, err := RestoreDir(ctx, &past.Files{DataDir: early(t)}, past.Moment{}, to, to, RestoreOptions{})
 	if !errors.Is(err, context.Canceled) || names(t, to) != "paddock.lock" {
 		t.Errorf("%v, with %q", err, names(t, to))
 	}

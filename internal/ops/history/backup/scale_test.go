@@ -199,7 +199,7 @@ func BenchmarkManyEpochs(b *testing.B) {
 		})
 		b.Run(fmt.Sprintf("epochsPerLog=%d/restore", perLog), func(b *testing.B) {
 			for b.Loop() {
-				_, err := RestoreDir(b.Context(), &past.Files{DataDir: dir}, past.Moment{}, b.TempDir(), "", false)
+				_, err := RestoreDir(b.Context(), &past.Files{DataDir: dir}, past.Moment{}, b.TempDir(), "", RestoreOptions{})
 				must(b, err)
 			}
 		})

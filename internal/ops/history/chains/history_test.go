@@ -93,7 +93,7 @@ func (r *rig) restoreTo(history, at string) string {
 	files, err := r.open(history, at)
 	must(r.T, err)
 	dir := r.TempDir()
-	_, err = backup.RestoreDir(r.Context(), files, r.moment(at), dir, "", false)
+	_, err = backup.RestoreDir(r.Context(), files, r.moment(at), dir, "", backup.RestoreOptions{})
 	must(r.T, err)
 	return dir
 }

@@ -41,7 +41,7 @@ const UnknownAuthors = "the clients of some sessions are unknown"
 // History is like Changes, and names the authors. It reads the server's own logs of clients,
 // and the files or data directories in clientLogs.
 func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each func(Change, Author) error, gap func(Gap) error) error {
-	authors, err := f.Authors(clientLogs)
+	authors, err := f.Authors(ctx, clientLogs)
 	if err != nil {
 		return err
 	}

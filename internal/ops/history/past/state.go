@@ -7,7 +7,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
@@ -40,6 +42,27 @@ func (s *State) Summary() Summary {
 	v := s.Tree.View(0)
 	defer v.Close()
 	return Summary{s.Point, v.Nodes(), len(v.Sessions()), v.Digest()}
+}
+
+// Ephemerals returns the sorted paths of all ephemeral znodes.
+func (s *State) Ephemerals() (paths []string) {
+	v := s.Tree.View(0)
+	defer v.Close()
+	for _, id := range v.EphemeralOwners() {
+		paths = append(paths, v.Ephemerals(id)...)
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+// ExpireSessions removes all sessions and ephemeral znodes, including znodes whose session is missing.
+// It applies transactions, so that the digest and the quotas stay correct.
+func (s *State) ExpireSessions() {
+	w := s.Tree.Write(nil)
+	defer w.Close()
+	for _, id := range slices.AppendSeq(w.View().EphemeralOwners(), maps.Keys(w.View().Sessions())) {
+		w.Apply(&proto.Txn{Type: proto.OpCloseSession, Session: id, Zxid: s.Zxid})
+	}
 }
 
 // leadsTo reports whether t, which has a digest, was made for this state. It changes the tree.

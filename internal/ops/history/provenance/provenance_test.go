@@ -63,7 +63,7 @@ func (s site) backUp(server *servertest.Server) string {
 
 func (s site) restore(from string, at past.Moment) string {
 	dir := s.TempDir()
-	_, err := backup.RestoreDir(s.Context(), &past.Files{DataDir: from}, at, dir, "", false)
+	_, err := backup.RestoreDir(s.Context(), &past.Files{DataDir: from}, at, dir, "", backup.RestoreOptions{})
 	s.must(err)
 	return dir
 }

@@ -43,20 +43,20 @@ func (r *Reader) UndoSessions(ctx context.Context, q past.Query, values bool) ([
 	if err != nil {
 		return nil, nil, err
 	}
-	authors, err := r.files.Authors(r.Clients)
+	authors, err := r.files.Authors(ctx, r.Clients)
 	return target.Sessions(), authors, err
 }
 
 func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool, sessions []proto.SessionID) (*undo.Target, error) {
-	find, nothing := undo.Deleted, undo.ErrNothingDeleted
+	nothing := undo.ErrNothingDeleted
 	if values {
-		find, nothing = undo.Changed, undo.ErrNothingChanged
+		nothing = undo.ErrNothingChanged
 	}
 	root := q.Path
 	q.Path = r.abs(root)
 	var target *undo.Target
 	err := r.archive.alone(ctx, func() (err error) {
-		target, err = find(ctx, r.files, q, sessions...)
+		target, err = undo.Find(ctx, r.files, q, undo.Kinds{Values: values}, sessions...)
 		return err
 	})
 	if target == nil {

@@ -86,7 +86,8 @@ func (s *search) withEdits() (*Target, error) {
 			w.data, w.edit, w.valueOnly = e.before, e, s.found[at] == nil
 		}
 	}
-	return t, nil
+	s.addACLEdits(t)
+	return t, t.memory.Err()
 }
 
 // takesBack reports whether the plan replaces the value of an existing znode. It leaves a value
@@ -123,11 +124,14 @@ func (p *Plan) mergeValue(j *job) {
 
 // checkEdits fails a plan that would succeed without taking back any of its edits.
 func (p *Plan) checkEdits() error {
-	paths := p.warnings[warnChangedAgain]
+	paths, err := p.warnings[warnChangedAgain], ErrChangedAgain
+	if len(paths) == 0 {
+		paths, err = p.warnings[warnACLChanged], errors.New("a later change has replaced the ACL")
+	}
 	if len(paths) == 0 || p.Summary().Total() > 0 {
 		return nil
 	}
-	return fmt.Errorf("%s: %w, so nothing was written%s", paths[0], ErrChangedAgain,
+	return fmt.Errorf("%s: %w, so nothing was written%s", paths[0], err,
 		p.advise(" (paddock history lists the changes; to take that one back too, leave out --until and --session, or use paddock restore --path)", ""))
 }
 

@@ -12,7 +12,7 @@ import (
 
 func (s *site) changed(q past.Query) *Target {
 	s.Helper()
-	target, err := Changed(s.ctx, s.files(), q)
+	target, err := Find(s.ctx, s.files(), q, Kinds{Values: true})
 	s.must(err)
 	return target
 }
@@ -23,7 +23,7 @@ func TestValuesAreTakenBack(t *testing.T) {
 		twice, null, gone, again, fresh := s.root+"/twice", s.root+"/null", s.root+"/gone", s.root+"/again", s.root+"/fresh"
 		s.do(create(twice, "good"), zk.CreateOp(null, nil, zk.OpenACL, 0), create(gone, "good"), create(again, "good"))
 		q := past.Query{Path: s.root, Since: s.now()}
-		if _, err := Changed(s.ctx, s.files(), q); !errors.Is(err, ErrNothingChanged) {
+		if _, err := Find(s.ctx, s.files(), q, Kinds{Values: true}); !errors.Is(err, ErrNothingChanged) {
 			t.Errorf("without changes: %v", err)
 		}
 		s.do(set(twice, "bad"), set(twice, "worse"), set(null, ""), set(gone, "bad"), remove(gone), remove(again), create(again, "bad"))

@@ -68,7 +68,7 @@ func TestDoesWhatTheFilesAllow(t *testing.T) {
 			{"in the gap", past.AtZxid(0xa), past.Moment{}, "/d", []string{"the files begin at 0xc ("}},
 			{"after the gap", past.AtZxid(0xd), past.Moment{}, "/d", nil},
 		} {
-			target, err := Deleted(s.ctx, s.files(), past.Query{Path: "/", Since: tc.since, Until: tc.until})
+			target, err := Find(s.ctx, s.files(), past.Query{Path: "/", Since: tc.since, Until: tc.until}, Kinds{})
 			s.must(err)
 			p := s.plan(target, Options{NoCounters: true})
 			var paths []string
@@ -79,9 +79,9 @@ func TestDoesWhatTheFilesAllow(t *testing.T) {
 				t.Errorf("%s: %q, warnings %q", tc.name, paths, p.Warnings())
 			}
 		}
-		_, err := Deleted(s.ctx, s.files(), past.Query{Path: "/a", Since: hourAgo})
+		_, err := Find(s.ctx, s.files(), past.Query{Path: "/a", Since: hourAgo}, Kinds{})
 		s.expectError(err, "lists the changes); "+begin)
-		_, err = Deleted(s.ctx, s.files(), past.Query{Path: "/", Since: past.AtZxid(0x99)})
+		_, err = Find(s.ctx, s.files(), past.Query{Path: "/", Since: past.AtZxid(0x99)}, Kinds{})
 		s.expectError(err, "do not cover 0x99")
 		s.apply(s.deleted("/", hourAgo), Options{NoCounters: true}, begin, between)
 		s.expect("/b", "/b", 0)

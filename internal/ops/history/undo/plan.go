@@ -61,6 +61,8 @@ type job struct {
 const (
 	warnDiffers      = "znodes that exist again with other data or another ACL stay as they are (paddock restore --path overwrites them)"
 	warnChangedAgain = "values that were changed again stay as they are"
+	warnACLChanged   = "ACLs that were changed again stay as they are"
+	warnEphemeralACL = "later changes to the ACLs of ephemeral znodes are not rolled back (paddock undo --acls reverts them)"
 	warnMerged       = "values that were changed again keep those later changes"
 	warnDenied       = "znodes that exist and that this session may not read stay as they are"
 	warnEphemeral    = "ephemeral znodes are in the way and stay as they are"
@@ -79,7 +81,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests, Old: opt.Old},
 		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
-	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.survey} {
+	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.compareACLs, p.survey} {
 		if err := step(ctx); err != nil {
 			return nil, p.withRemedy(err)
 		}
@@ -144,7 +146,7 @@ func (p *Plan) read(ctx context.Context) error {
 			return fmt.Errorf("the chroot %s is gone: name the server without it", p.target.chroot)
 		case errors.Is(err, zk.ErrNoNode):
 			j.Create = true
-		case errors.Is(err, zk.ErrNoAuth) && !p.overwrites(j):
+		case errors.Is(err, zk.ErrNoAuth) && !p.overwrites(j) && j.aclEdit == nil:
 			j.have.Denied = err
 		default:
 			return err
@@ -169,7 +171,7 @@ func (p *Plan) compare(context.Context) error {
 	for _, j := range p.jobs {
 		parent := parents[path.Dir(j.path)]
 		switch {
-		case parent == nil && j.path != "/":
+		case j.aclOnly, parent == nil && j.path != "/":
 			j.Create = false
 			continue
 		case j.have.Stat.EphemeralOwner != 0:
@@ -211,7 +213,7 @@ func (p *Plan) compareExisting(j *job) {
 	} else {
 		newACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway
 		newData = j.takesBack()
-		if !j.parentOnly && !((sameData || newData) && (sameACL || hidden || newACL)) {
+		if !j.parentOnly && !((sameData || newData) && (sameACL || hidden || newACL || j.aclEdit != nil)) {
 			p.warn(warnDiffers, j.path)
 		}
 	}

@@ -38,7 +38,7 @@ type replay struct {
 	known   proto.Zxid // of the last change before any gap
 	gap     *past.Gap  // the first
 
-	ephemerals map[string]*znode // without their data
+	ephemerals map[string]*znode // without their data; run does not update their versions
 	lost       tallies           // by owner, the ephemeral znodes that another session deleted
 }
 

@@ -32,6 +32,10 @@ func (p *Plan) survey(ctx context.Context) error {
 		if owner := n.Stat.EphemeralOwner; owner != 0 {
 			created := past.Point{Zxid: n.Stat.Czxid, Time: time.UnixMilli(n.Stat.Ctime)}
 			p.running.touch(owner, &znode{path: n.Path}, created).ephemeral++
+			then := p.target.ephemerals[n.Path]
+			if n.Stat.Aversion != 0 && (then == nil || then.czxid != n.Stat.Czxid || then.aversion != n.Stat.Aversion) {
+				p.warn(warnEphemeralACL, n.Path)
+			}
 		}
 		if p.target.znodes[n.Path] == nil && !p.opt.KeepNew {
 			found = append(found, n)

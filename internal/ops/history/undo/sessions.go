@@ -21,11 +21,11 @@ const maxPaths = 3
 
 // A Session summarizes either the changes that a session made, or the ephemeral znodes that it owns.
 type Session struct {
-	ID                      proto.SessionID
-	Deleted, Set, Ephemeral int
-	First, Last             past.Point
-	Paths                   []string // the topmost ones, nearest to the root first
-	MorePaths               int      // topmost paths beyond maxPaths
+	ID                            proto.SessionID
+	Deleted, Set, ACLs, Ephemeral int
+	First, Last                   past.Point
+	Paths                         []string // the topmost ones, nearest to the root first
+	MorePaths                     int      // topmost paths beyond maxPaths
 }
 
 // ParseSessions parses a comma-separated list of session IDs.
@@ -43,7 +43,16 @@ func ParseSessions(list string) (ids []proto.SessionID, err error) {
 // Sessions returns the sessions whose changes t reverts, with the most deletions first.
 func (t *Target) Sessions() []Session { return t.changes.sessions(t.chroot) }
 
-// LostEphemerals returns the owners of the ephemeral znodes that other sessions deleted in t's time range.
+// SortByDepth orders sessions by their shallowest path, then newest first. That puts a recursive mistake
+// before an application's routine changes, which are usually deeper and more numerous.
+func SortByDepth(list []Session) {
+	depth := func(s Session) int { return strings.Count(strings.TrimSuffix(s.Paths[0], "/"), "/") }
+	slices.SortFunc(list, func(a, b Session) int {
+		return cmp.Or(depth(a)-depth(b), cmp.Compare(b.Last.Zxid, a.Last.Zxid))
+	})
+}
+
+// LostEphemerals returns the owners of the ephemeral znodes that other selected sessions deleted in t's time range.
 func (t *Target) LostEphemerals() []Session { return t.lost.sessions(t.chroot) }
 
 // RestartAdvice introduces the result of [Target.LostEphemerals].
@@ -70,9 +79,9 @@ type sessionPath struct {
 }
 
 type tally struct {
-	deleted, set, ephemeral int
-	first, last             past.Point
-	access                  []access // at every counted change, since a path can be recreated with another ACL
+	deleted, set, acls, ephemeral int
+	first, last                   past.Point
+	access                        []access // at every counted change, since a path can be recreated with another ACL
 }
 
 // access is what decides who may read a znode.
@@ -102,6 +111,7 @@ func (all tallies) sessions(chroot string) []Session {
 		s.ID = proto.SessionID(key.session)
 		s.Deleted += t.deleted
 		s.Set += t.set
+		s.ACLs += t.acls
 		s.Ephemeral += t.ephemeral
 		if !seen || t.first.Zxid < s.First.Zxid {
 			s.First = t.first

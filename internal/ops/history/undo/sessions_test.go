@@ -58,7 +58,14 @@ func TestSessionsOfAnUndo(t *testing.T) {
 			t.Errorf("the deletions span %s to %s, want %s to %s", got.First, got.Last, first, s.c.LastZxid())
 		}
 
-		target, err := Changed(s.ctx, s.files(), q, editor.c.SessionID(), s.c.SessionID())
+		editor.do(create(r+"/jobs/4", ""))
+		worker := s.anonymous()
+		worker.do(remove(r + "/jobs/4"))
+		list = s.deleted(r, q.Since).Sessions()
+		SortByDepth(list)
+		s.expectSessions(list, s.row(2, 0, 0, "/a"), app.row(5, 0, 0, "/z, /jobs/1, /jobs/2 and 1 more"), worker.row(1, 0, 0, "/jobs/4"))
+
+		target, err := Find(s.ctx, s.files(), q, Kinds{Values: true}, editor.c.SessionID(), s.c.SessionID())
 		s.must(err)
 		s.expectSessions(target.Sessions(), s.row(2, 0, 0, "/a"), editor.row(0, 1, 0, "/jobs"))
 		s.apply(target, Options{})
@@ -80,12 +87,15 @@ func TestLostEphemerals(t *testing.T) {
 		q.Until = s.now()
 		s.do(remove(r + "/late"))
 
-		target, err := Deleted(s.ctx, s.files(), q)
+		target, err := Find(s.ctx, s.files(), q, Kinds{})
 		if !errors.Is(err, ErrNothingDeleted) {
 			t.Fatal(err)
 		}
 		s.expectSessions(target.LostEphemerals(), app.row(0, 0, 2, "/new, /old"))
 		s.expectSessions(s.at(r, q.Until).LostEphemerals(), app.row(0, 0, 1, "/late"))
+
+		target, _ = Find(s.ctx, s.files(), q, Kinds{}, app.c.SessionID())
+		s.expectSessions(target.LostEphemerals())
 	})
 }
 

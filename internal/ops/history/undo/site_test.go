@@ -100,7 +100,7 @@ func (s *site) files() *past.Files {
 
 func (s *site) deleted(path string, since past.Moment) *Target {
 	s.Helper()
-	target, err := Deleted(s.ctx, s.files(), past.Query{Path: path, Since: since})
+	target, err := Find(s.ctx, s.files(), past.Query{Path: path, Since: since}, Kinds{})
 	s.must(err)
 	return target
 }

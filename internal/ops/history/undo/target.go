@@ -2,7 +2,7 @@
 
 // Package undo brings earlier znodes back into a running server, by ordinary writes (docs/data/history.md#undo).
 //
-// [Deleted], [Changed] and [At] read a [Target] from snapshots and logs. [NewPlan] compares it with a server,
+// [Find] and [At] read a [Target] from snapshots and logs. [NewPlan] compares it with a server,
 // and [Plan.Apply] writes the difference. Each write names the version that the plan saw, so it
 // stops at a change by another client. After any stop, a new plan does what is left.
 package undo
@@ -25,16 +25,17 @@ import (
 
 // A Target is a set of znodes that should exist, with all their parents.
 type Target struct {
-	root      string
-	chroot    string // that the paths lack
-	znodes    map[string]*wanted
-	overwrite bool       // the znodes replace the subtree at root
-	known     proto.Zxid // the files have every change up to this one
-	from, to  past.Point // see Plan.Moments
-	warnings  []string
-	changes   tallies // that the target reverts
-	lost      tallies // see replay.lost
-	memory    *memlimit.Guard
+	root       string
+	chroot     string // that the paths lack
+	znodes     map[string]*wanted
+	overwrite  bool       // the znodes replace the subtree at root
+	known      proto.Zxid // the files have every change up to this one
+	from, to   past.Point // see Plan.Moments
+	warnings   []string
+	changes    tallies // that the target reverts
+	lost       tallies // see replay.lost
+	memory     *memlimit.Guard
+	ephemerals map[string]*znode // at the moment of a rollback
 }
 
 // wanted is a znode of a Target. Its counter is the highest that its path has had.
@@ -44,45 +45,47 @@ type wanted struct {
 	gone       bool  // at the end of the files
 	edit       *edit // if not nil, its data is that before this edit
 	valueOnly  bool  // it is wanted only for its edit, so it is not created
+	aclEdit    *aclEdit
+	aclOnly    bool // it is wanted only for its aclEdit or that of a descendant, so it is not created
 }
 
 // ErrNothingDeleted means that a query matches nothing.
 var ErrNothingDeleted = errors.New("no client deleted a persistent znode")
 
-// ErrNothingChanged is ErrNothingDeleted in the words of Changed.
+// ErrNothingChanged is ErrNothingDeleted for a search that includes values.
 var ErrNothingChanged = fmt.Errorf("%w or changed its value", ErrNothingDeleted)
 
-// Deleted returns the znodes that clients deleted, each as it was before its last selected deletion.
+// Kinds are the changes to revert besides deletions. See edit and aclEdit.
+type Kinds struct{ Values, ACLs bool }
+
+// Find returns the znodes that clients deleted, each as it was before its last selected deletion, and the other changes of the given kinds.
 // It passes over the parts of the range that the files lack. The plan warns of them.
 // If sessions are given, only their changes are selected.
 // With ErrNothingDeleted it returns an empty Target, for [Target.LostEphemerals].
-func Deleted(ctx context.Context, files *past.Files, q past.Query, sessions ...proto.SessionID) (*Target, error) {
-	return newSearch(files, q, sessions).target(ctx)
-}
-
-// Changed is like Deleted, and also returns the values that clients replaced. See edit.
-func Changed(ctx context.Context, files *past.Files, q past.Query, sessions ...proto.SessionID) (*Target, error) {
-	s := newSearch(files, q, sessions)
-	s.edits, s.nothing = edits{}, ErrNothingChanged
+func Find(ctx context.Context, files *past.Files, q past.Query, kinds Kinds, sessions ...proto.SessionID) (*Target, error) {
+	s := &search{replay: newReplay(files, q.Path), Query: q, sessions: sessions,
+		changes: tallies{}, found: map[string]*znode{}, nothing: ErrNothingDeleted}
+	if kinds.Values {
+		s.edits, s.nothing = edits{}, ErrNothingChanged
+	}
+	if kinds.ACLs {
+		s.aclEdits, s.nothing = map[string]*aclEdit{}, fmt.Errorf("%w or changed an ACL", s.nothing)
+	}
 	return s.target(ctx)
 }
 
-// A search is one call of Deleted or Changed.
+// A search is one call of Find.
 type search struct {
 	*replay
 	past.Query
 	sessions    []proto.SessionID // empty for all
 	changes     tallies
-	found       map[string]*znode // the deleted ones
-	edits       edits             // nil for Deleted
-	first, last past.Point        // of the changes
+	found       map[string]*znode   // the deleted ones
+	edits       edits               // nil without Kinds.Values
+	aclEdits    map[string]*aclEdit // nil without Kinds.ACLs
+	first, last past.Point          // of the changes
 	warnings    []string
 	nothing     error
-}
-
-func newSearch(files *past.Files, q past.Query, sessions []proto.SessionID) *search {
-	return &search{replay: newReplay(files, q.Path), Query: q, sessions: sessions,
-		changes: tallies{}, found: map[string]*znode{}, nothing: ErrNothingDeleted}
 }
 
 func (s *search) selects(id int64) bool {
@@ -128,10 +131,10 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 		if s.Until.Incomparable(c.Point.Time) {
 			inRange, ambiguous = byEnd(c.Point)
 		}
-		if inRange {
+		selected := c.Txn != proto.OpDeleteContainer && inRange && s.selects(c.Session)
+		if selected {
 			s.noteLost(c)
 		}
-		selected := c.Txn != proto.OpDeleteContainer && inRange && s.selects(c.Session)
 		deleted := selected && z != nil && c.Op == change.Delete
 		if deleted {
 			s.found[z.path] = z
@@ -144,7 +147,8 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 			}
 			s.changes.touch(c.Session, z, c.Point).set++
 		}
-		if deleted || edited {
+		newACL := s.aclEdits != nil && tree.Contains(s.Path, c.Path) && s.noteACL(c, selected)
+		if deleted || edited || newACL {
 			s.first, s.last = cmp.Or(s.first, c.Point), c.Point
 		}
 	})
@@ -200,6 +204,7 @@ func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Ta
 		return nil, fmt.Errorf("there was no persistent znode %s at %s (paddock history lists its changes)", root, r.known)
 	}
 	t.overwrite, t.from, t.to = true, r.began, r.began
+	t.ephemerals = maps.Clone(r.ephemerals)
 	// Later logs only add to the counters. If they are damaged, the plan warns of that.
 	if err := r.run(ctx, func(c past.Change, _ *znode) { r.noteLost(c) }); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
 		return nil, err
@@ -225,7 +230,8 @@ func (r *replay) newTarget(znodes map[string]*znode) (*Target, error) {
 // pruneChanges forgets the changes of znodes that t does not restore.
 func (t *Target) pruneChanges() {
 	maps.DeleteFunc(t.changes, func(key sessionPath, _ *tally) bool {
-		return t.znodes[key.path] == nil || t.znodes[key.path].parentOnly
+		w := t.znodes[key.path]
+		return w == nil || w.parentOnly && w.aclEdit == nil
 	})
 }
 

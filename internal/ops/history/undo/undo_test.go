@@ -78,11 +78,11 @@ func TestSelection(t *testing.T) {
 		s.must(other.Delete(s.ctx, s.root+"/other", 0))
 		until := s.now()
 		s.do(remove(s.root + "/late"))
-		target, err := Deleted(s.ctx, s.files(), past.Query{Path: s.root, Since: since, Until: until, Session: new(int64(s.c.SessionID()))})
+		target, err := Find(s.ctx, s.files(), past.Query{Path: s.root, Since: since, Until: until, Session: new(int64(s.c.SessionID()))}, Kinds{})
 		s.must(err)
 		s.apply(target, Options{})
 		s.expectChildren(s.root, "mine")
-		if _, err = Deleted(s.ctx, s.files(), past.Query{Path: s.root + "/la", Since: since}); !errors.Is(err, ErrNothingDeleted) {
+		if _, err = Find(s.ctx, s.files(), past.Query{Path: s.root + "/la", Since: since}, Kinds{}); !errors.Is(err, ErrNothingDeleted) {
 			t.Errorf("a prefix of a name: error %v", err)
 		}
 		_, err = At(s.ctx, s.files(), s.root+"/early", until)
@@ -400,7 +400,7 @@ func TestIncompleteFiles(t *testing.T) {
 		}
 		s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
 		s.must(os.Remove(filepath.Join(s.dir, "log.5")))
-		_, err := Deleted(s.ctx, s.files(), past.Query{Path: "/", Since: moments[0]})
+		_, err := Find(s.ctx, s.files(), past.Query{Path: "/", Since: moments[0]}, Kinds{})
 		s.expectError(err, "the files lack the changes after 0x4")
 		s.apply(s.at("/", moments[0]), Options{}, warnUnknown)
 		s.expectChildren("/", "a", "zookeeper")

@@ -30,7 +30,7 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		e.Kill(2)
 		e.Kill(3)
 		dir := e.Server(1).DataDir
-		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: e.Server(3).DataDir}, past.Moment{}, dir, dir, false)
+		_, err := backup.RestoreDir(t.Context(), &past.Files{DataDir: e.Server(3).DataDir}, past.Moment{}, dir, dir, backup.RestoreOptions{})
 		must(t, err)
 		e.Start(1) // writes its zoo.cfg
 		e.Stop(1)

@@ -209,7 +209,7 @@ func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
 		for try := 1; try < aclTries && errors.Is(err, zk.ErrConnectionLoss); try++ {
 			err = s.setACL(ctx, w, list, version, true)
 		}
-		if err != nil {
+		if err != nil && !(w.mayVanish && errors.Is(err, zk.ErrNoNode)) {
 			return err
 		}
 		s.confirm(changes)

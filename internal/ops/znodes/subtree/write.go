@@ -28,6 +28,7 @@ type Write struct {
 	Probe          bool     // the transaction that creates the znode also creates a child, which tests Interim
 
 	newData, newACL bool   // of an existing znode
+	mayVanish       bool   // a deletion before the setACL is no error
 	widened         bool   // Interim has the session's credentials
 	children        int    // new ones; each advances the counter
 	skips           int    // sequence numbers to use up
@@ -43,6 +44,12 @@ func (w *Write) Replace(data, acl bool) {
 	if w.newACL = acl; acl {
 		w.ACLSets = max(w.ACLSets, 1)
 	}
+}
+
+// RevertACL plans to give an existing znode the ACL list, unless another client deletes the znode first.
+func (w *Write) RevertACL(list []zk.ACL) {
+	w.ACL, w.mayVanish = list, true
+	w.Replace(w.newData, true)
 }
 
 // Versions identify the state in which a znode was read.

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"slices"
+	"testing"
+
+	"paddock/internal/ops/history/past"
+	"paddock/proto"
+	"paddock/zk"
+)
+
+func world(perms int32) []zk.ACL { return []zk.ACL{{Perms: perms, Scheme: "world", ID: "anyone"}} }
+
+func setACL(path string, list []zk.ACL) zk.Op { return zk.SetACLOp(path, list, zk.AnyVersion) }
+
+var (
+	wrongACL = world(zk.PermAll &^ zk.PermCreate)
+	otherACL = world(zk.PermAll &^ zk.PermDelete)
+)
+
+func (s *site) changedACLs(since past.Moment, sessions ...proto.SessionID) *Target {
+	s.Helper()
+	target, err := Find(s.ctx, s.files(), past.Query{Path: s.root, Since: since}, Kinds{ACLs: true}, sessions...)
+	s.must(err)
+	return target
+}
+
+func (s *site) expectACL(path string, want []zk.ACL) {
+	s.Helper()
+	if got, _ := s.stored(path); !slices.Equal(got, want) {
+		s.Errorf("%s has the ACL %v, want %v", path, got, want)
+	}
+}
+
+func TestUndoOfACLs(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		r, app := s.root, s.anonymous()
+		want := map[string][]zk.ACL{
+			"/written": zk.OpenACL, "/twice": zk.OpenACL, "/deleted": zk.OpenACL, "/copied": zk.OpenACL,
+			"/fixed": otherACL, "/between": otherACL, "/recreated": otherACL,
+		}
+		for name := range want {
+			app.do(create(r+name, "old"))
+		}
+		app.do(ephemeral(r+"/lock"), create(r+"/job", ""))
+		want["/lock"] = zk.OpenACL
+		since := s.now()
+		for name := range want {
+			s.do(setACL(r+name, wrongACL))
+		}
+		s.do(setACL(r+"/job", wrongACL), setACL(r+"/twice", otherACL), remove(r+"/deleted"))
+		app.do(set(r+"/written", "new"), remove(r+"/job"), setACL(r+"/fixed", otherACL), setACL(r+"/between", otherACL))
+		app.do(remove(r+"/copied"), zk.CreateOp(r+"/copied", nil, wrongACL, 0))
+		app.do(remove(r+"/recreated"), zk.CreateOp(r+"/recreated", nil, otherACL, 0))
+		s.do(setACL(r+"/between", wrongACL))
+
+		s.apply(s.changedACLs(since, s.c.SessionID()), Options{}, warnACLChanged+": "+r+"/fixed")
+		for name, list := range want {
+			s.expectACL(r+name, list)
+		}
+		s.expect(r+"/written", "new", 1)
+		s.expectChildren(r, "between", "copied", "deleted", "fixed", "lock", "recreated", "twice", "written")
+
+		_, err := NewPlan(s.ctx, s.c, s.changedACLs(since, s.c.SessionID()), Options{})
+		s.expectError(err, "has replaced the ACL")
+	})
+}
+
+func TestUndoOfAnACLAndAValue(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		q := past.Query{Path: s.root, Since: s.now()}
+		s.do(setACL(s.root, own(zk.PermAll)), set(s.root, "wrong"))
+		target, err := Find(s.ctx, s.files(), q, Kinds{Values: true, ACLs: true})
+		s.must(err)
+		_, err = NewPlan(s.ctx, s.connect(""), target, Options{})
+		s.expectError(err, "log in as")
+
+		s.apply(target, Options{})
+		s.expect(s.root, "", 2)
+		s.expectACL(s.root, zk.OpenACL)
+	})
+}
+
+func TestUndoOfACLsSkipsZnodesThatVanish(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		r, since := s.root, s.now()
+		s.do(create(r+"/a", ""))
+		for _, name := range []string{"/a/job", "/b", "/c"} {
+			s.do(create(r+name, ""), setACL(r+name, wrongACL))
+		}
+		target := s.changedACLs(since)
+		s.do(remove(r+"/a/job"), remove(r+"/a"))
+		p := s.plan(target, Options{})
+		s.do(remove(r + "/b"))
+		s.must(p.Apply(s.ctx))
+		s.expectChildren(r, "c")
+		s.expectACL(r+"/c", zk.OpenACL)
+	})
+}
+
+func TestRollbackWarnsOfEphemeralACLs(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		r := s.root
+		s.do(ephemeral(r+"/a"), setACL(r+"/a", otherACL), ephemeral(r+"/b"))
+		before := s.now()
+		s.do(setACL(r+"/b", wrongACL), ephemeral(r+"/c"), setACL(r+"/c", wrongACL), ephemeral(r+"/d"))
+		s.apply(s.at(r, before), Options{}, warnEphemeralACL+": "+r+"/b and 1 more")
+	})
+}
