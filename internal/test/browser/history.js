@@ -143,13 +143,14 @@ export const tests = {
 
   async 'Undo deletions asks whose changes to revert, and names lost ephemeral znodes'(tab, { address, cli }) {
     await put(address, { '/broker/topics/orders': 'live', '/broker/commands/drop-orders': '' });
-    const application = await session(address, 'delete /broker/commands/drop-orders', 'create -e /broker/controller');
+    const jobs = Array(4).fill(['create /broker/commands/drop-orders', 'delete /broker/commands/drop-orders']).flat();
+    const application = await session(address, 'delete /broker/commands/drop-orders', ...jobs, 'create -e /broker/controller');
     await cli('-auth', 'digest:bob:password', 'deleteall', '/broker');
 
     await tab.visit('history/broker');
     await tab.press('Undo deletions');
     await tab.press('Preview');
-    await tab.shows(tab.dialog, /4 deletions by session[^]*1 deletion by session[^]*drop-orders/);
+    await tab.shows(tab.dialog, /4 deletions by session[^]*5 deletions by session[^]*drop-orders/);
     await tab.glance('undo-sessions');
     await tab.press('Preview');
     await tab.shows(tab.dialog, 'Select at least one session');

@@ -803,6 +803,7 @@ paths:
         - { name: since, in: query, required: true, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: values, in: query, description: Also count changes of values., schema: { type: boolean } }
+        - { name: byDepth, in: query, description: "Order the sessions by their shallowest path, then newest first.", schema: { type: boolean } }
       responses:
         "200":
           description: The sessions.
@@ -1488,7 +1489,7 @@ components:
         total: { type: integer }
         sessions:
           type: array
-          description: The first 200, with the most deletions first. The author is that of the last change, as in HistoryPage.
+          description: The first 200, by default with the most deletions first. The author is that of the last change, as in HistoryPage.
           items:
             type: object
             required: [session, deletions, valueChanges, first, last, paths, morePaths]

@@ -6,6 +6,7 @@ import (
 	"cmp"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/undo"
 )
 
 // An undoSession is a session whose changes an undo would revert.
@@ -24,12 +25,16 @@ func listUndoSessions(r request, root string) error {
 	q, err1 := selection{Path: root, Since: r.Query("since"), Until: r.Query("until")}.parseUndo()
 	values, err2 := r.Bool("values")
 	history, err3 := r.history()
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	byDepth, err4 := r.Bool("byDepth")
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
 		return err
 	}
 	sessions, authors, err := history.UndoSessions(r.Context(), q, values)
 	if err != nil {
 		return refusal(err)
+	}
+	if byDepth {
+		undo.SortByDepth(sessions)
 	}
 	complete := r.authors()
 	list := []undoSession{}

@@ -34,6 +34,10 @@ func TestUndoOfChosenSessions(t *testing.T) {
 		s.Do("POST", route, object{"path": "/u", "since": since, "sessions": []string{"0x1", id}}).Want(http.StatusOK)
 		s.want("/u/a", "1")
 		s.want("/u/job", missing)
+
+		s.Do("POST", "/api/v1/delete", object{"path": "/u/a"}).Want(http.StatusOK)
+		s.ann.Do("POST", "/api/v1/delete", object{"path": "/u"}).Want(http.StatusOK)
+		s.Get(list+"?path=/u&byDepth=true&since="+since).Want(http.StatusOK, `["/u/a","/u/b"],"morePaths":0}]`)
 	})
 }
 

@@ -56,7 +56,7 @@ export function undoDeletions({ path, until, session, ...filter }) {
 async function chooseSessions(selection, open) {
   const { path, since, until, session, values } = selection;
   if (session) return preview(selection, open);
-  const found = await call('get', '/api/v1/history/undo-sessions', { query: { path, since, until, values }, signal: open });
+  const found = await call('get', '/api/v1/history/undo-sessions', { query: { path, since, until, values, byDepth: true }, signal: open });
   if (found.total > 1) return sessionsStep(found, (sessions, signal) => preview({ ...selection, sessions }, signal));
   return preview({ ...selection, session: found.sessions[0]?.session }, open); // another session may delete more meanwhile
 }
