@@ -148,6 +148,8 @@ func (d *drill) take(host int, st step, mayFail bool) error {
 		st.text = fmt.Sprintf("docker compose exec zoo%d %s", host, st.text)
 	case strings.HasPrefix(st.text, "paddock admin ") && !strings.Contains(st.text, "--admin"):
 		st.text += " --admin localhost:8080"
+	case strings.HasPrefix(st.text, "paddock undo ") && !strings.Contains(st.text, "--from"):
+		st.text += " --from /etc/zookeeper/zoo.cfg --server localhost:2181" // the hosts share one machine
 	}
 	var answers string
 	for _, match := range printedAnswer.FindAllStringSubmatch(st.output, -1) {

@@ -62,7 +62,7 @@ func goBackInImage(d *drill) {
 	for _, host := range d.hosts {
 		d.shell.run(fmt.Sprintf("docker compose exec zoo%d paddock status", host))
 		if strings.Contains(d.shell.output(), "leader") {
-			d.do(fmt.Sprintf("zk%d$ paddock restore --from /conf/zoo.cfg --at MOMENT --admin localhost:8080\nrestored=…", host))
+			d.do(fmt.Sprintf("zk%d$ paddock restore --from /conf/zoo.cfg --at MOMENT --admin localhost:8080\n…\nrestored=…", host))
 			break
 		}
 	}

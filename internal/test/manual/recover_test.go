@@ -23,6 +23,7 @@ const (
 // the page, and marks the writers whose writes the page calls lost.
 var disasters = map[string]func(d *drill, heading string){
 	"Recover deleted znodes":              deleteZnodes,
+	"Revert a wrong ACL":                  openSubtree,
 	"Roll back a subtree":                 spoilSubtree,
 	"Restore to a point in time":          func(d *drill, _ string) { goBack(d) },
 	"Redo a restore":                      goBackTooFar,
@@ -139,6 +140,15 @@ func deleteZnodes(d *drill, heading string) {
 	d.values["0x100000a3f2c0007"] = d.deleteConfig()
 	d.followWhileWriting(heading)
 	d.do(checkConfig)
+}
+
+func openSubtree(d *drill, heading string) {
+	d.startHosts()
+	d.do(createConfig)
+	d.do(cli + "setAcl -R /config world:anyone:cdrwa\n" + cli + "set /config/db later")
+	d.write()
+	d.followWhileWriting(heading)
+	d.do(cli + "get /config/db\nlater\n" + cli + "getAcl /config/db\n'digest,'shop:…\n: cdrwa")
 }
 
 func spoilSubtree(d *drill, heading string) {
