@@ -160,6 +160,15 @@ var kafkaInChroot = application{
 	ledgers: "Topics",
 }
 
+const patroniReady = `no action\. I am`
+
+// patroni has only recovery drills here. Its faults are in interop/patroni.
+var patroni = application{
+	name:    "patroni",
+	daemons: []daemon{{"pg1", "/bin/sh start.sh", patroniReady}, {"pg2", "/bin/sh start.sh", patroniReady}},
+	ledgers: "Client",
+}
+
 const solrNode = "-Djetty.port=8983 -Dsolr.solr.home=. -Dsolr.install.dir=/run/site/shared Node"
 
 var solr = application{

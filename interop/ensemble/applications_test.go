@@ -22,7 +22,7 @@ import (
 // If the server under test is Apache's, the run is a control: sessions and failovers are only counted.
 func TestApplications(t *testing.T) {
 	for _, name := range selectedApplications(t) {
-		if name == clickhouse.name {
+		if name == clickhouse.name || name == patroni.name {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {

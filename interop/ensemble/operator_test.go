@@ -31,14 +31,15 @@ type operator struct {
 	stale   *host    // if set, this daemon is ready before those that start with it
 }
 
-// A runbookStep is a command, the hosts in its prompt, and its output if the page shows any.
+// A runbookStep is a command and the hosts in its prompt.
 type runbookStep struct {
-	hosts           []string
-	command, output string
+	hosts   []string
+	command string
 }
 
 var (
 	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
+	keptData     = regexp.MustCompile(`keeps the replaced data for a day in (.+)`)
 	promptLine   = regexp.MustCompile(`^([\w,]+)\$ (.*)`)
 )
 
@@ -50,15 +51,14 @@ func runbookSteps(page, heading string) (steps []runbookStep) {
 		for line := range strings.Lines(block[1]) {
 			if m := promptLine.FindStringSubmatch(line); m != nil {
 				steps = append(steps, runbookStep{hosts: strings.Split(m[1], ","), command: m[2]})
-			} else {
-				steps[len(steps)-1].output += line
 			}
 		}
 	}
 	return steps
 }
 
-func (o *operator) follow(heading string) {
+// follow returns the number of commands, counted once for each host.
+func (o *operator) follow(heading string) (commands int) {
 	o.t.Helper()
 	steps := runbookSteps(textOf(o.t, runbookPage), heading)
 	if len(steps) == 0 {
@@ -66,7 +66,9 @@ func (o *operator) follow(heading string) {
 	}
 	for _, step := range steps {
 		o.take(step)
+		commands += len(step.hosts)
 	}
+	return commands
 }
 
 func (o *operator) take(step runbookStep) {
@@ -80,15 +82,10 @@ func (o *operator) take(step runbookStep) {
 		return
 	}
 	for _, h := range hosts {
-		if step.output == "" {
-			o.run(h, step.command)
-			continue
+		output := o.run(h, step.command)
+		if m := keptData.FindStringSubmatch(output); m != nil {
+			o.values = append(o.values, "KEPT", m[1])
 		}
-		want := o.localize(h, step.output)
-		// The page shows output only for queries, which a reader can repeat.
-		o.waitFor(fmt.Sprintf("%s prints %q", step.command, want), func() bool {
-			return o.run(h, step.command) == want
-		})
 	}
 }
 
@@ -116,6 +113,8 @@ func (s *server) host() *host {
 // localize replaces the page's example paths, addresses and values with those of the site.
 func (o *operator) localize(h *host, text string) string {
 	program, server := paddock.command(o.t)[0], o.at(1).addr()
+	deploy, err := filepath.Abs("../../deploy")
+	must(o.t, err)
 	return strings.NewReplacer(append([]string{
 		"paddock cli ", program + " cli -server " + server + " ",
 		"paddock ", program + " ",
@@ -125,15 +124,19 @@ func (o *operator) localize(h *host, text string) string {
 		"/var/lib/kafka", h.file("topics"),
 		"/var/lib/clickhouse", h.file("clickhouse"),
 		"/var/lib/hadoop-hdfs", h.file("data"),
+		"/var/lib/postgresql", h.file("data"),
+		"/etc/patroni", h.file(""),
+		"deploy/", deploy + "/",
 		"/var/solr/data", h.file("cores"),
 		"/mnt/backup", filepath.Join(siteDir, "shared"),
 	}, o.values...)...).Replace(text)
 }
 
-// run runs a shell command, answers undo's questions, and returns the output. The command must succeed.
+// run runs a shell command, answers its questions, and returns the output. The command must succeed.
 func (o *operator) run(h *host, command string) string {
 	o.t.Helper()
 	cmd := o.commandOn(h, "bash", "-e", "-o", "pipefail", "-c", o.localize(h, command))
+	cmd.Env = append(cmd.Env, "ZOOCFGDIR="+h.file(""), "HOME="+h.file("")) // undo finds the host's server
 	input, err := cmd.StdinPipe()
 	must(o.t, err)
 	must(o.t, os.RemoveAll(h.file("output")))

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
@@ -30,9 +29,12 @@ var drills = []drill{
 	{"HBase after a deletion", "deletion", hbase, deleteAll("/hbase")},
 	{"HDFS after a deletion", "deletion", hdfs, deleteAll("/hadoop-ha")},
 	{"Dubbo after a deletion", "deletion", dubbo, deleteAll("/dubbo")},
+	{"Patroni after a deletion", "deletion", patroni, deleteAll("/service/shop")},
+	{"Bring an application forward", "restore", flink, advanceFlink},
 	{"Kafka after a restore", "restore", kafkaInChroot, advanceKafka},
 	{"ClickHouse after a restore", "restore", clickhouse, advanceClickHouse},
 	{"Solr after a restore", "restore", solrInChroot, advance},
+	{"Patroni after a restore", "restore", patroni, advancePatroni},
 }
 
 // reactionTime is how long an application runs without its znodes before the operator acts.
@@ -82,7 +84,7 @@ func (d drill) run(t *testing.T) {
 	o.note("=== accident")
 	d.accident(o)
 	o.note("=== recovery")
-	o.follow(d.heading)
+	commands := o.follow(d.heading)
 	o.checkRecovered("recovered")
 
 	o.note("=== restart")
@@ -91,8 +93,8 @@ func (d drill) run(t *testing.T) {
 	o.startApplication()
 	o.checkRecovered("restarted")
 	o.noMismatch()
-	fmt.Printf("counted: %-27s units: %3d done, %d failed, %d lost as documented\n",
-		d.heading, len(o.units("acknowledged")), len(o.units("failed")), len(o.forfeited))
+	fmt.Printf("counted: %-28s %2d commands; units: %3d done, %d failed, %d lost as documented\n",
+		d.heading, commands, len(o.units("acknowledged")), len(o.units("failed")), len(o.forfeited))
 }
 
 // checkRecovered checks old and new work. As administration, it creates, drops and recreates a ledger with the
@@ -173,10 +175,17 @@ func deleteSolr(o *operator) {
 // daemon, and writes with a new client. The restored znodes will name a leader that lacks acknowledged work.
 func advance(o *operator) {
 	o.systemctl("restart", o.hosts[1])
+	o.markRestorePoint()
+	o.leaveFirstBehind()
+}
+
+func (o *operator) markRestorePoint() {
 	o.work()
 	o.checkWork()
 	o.values = append(o.values, "2026-01-31T12:00:00Z", time.Now().UTC().Format(time.RFC3339Nano))
+}
 
+func (o *operator) leaveFirstBehind() {
 	o.addLedger("refunds")
 	o.checkWork()
 	o.stopHosts(o.hosts[0])
@@ -184,12 +193,35 @@ func advance(o *operator) {
 	o.work()
 }
 
-// advanceKafka makes the broker with the older log start first. Otherwise luck could elect the right leader.
+// advanceKafka also enlarges, reassigns and recreates topics. With the consumer group's offsets, there are 68 partitions.
 func advanceKafka(o *operator) {
-	advance(o)
-	o.stale = o.hosts[0]
-	_, id, _ := strings.Cut(o.hosts[1].read("topics/refunds-0/partition.metadata"), "topic_id: ")
-	o.values = append(o.values, "TOPIC_ID", strings.TrimSpace(id))
+	change := func(changes string) {
+		o.workload.command = o.app.ledgers + " " + changes
+		o.systemctl("restart", o.workload)
+		o.workload.command = o.app.ledgers
+	}
+	o.addLedger("carts")
+	change("move-to-1")
+	o.markRestorePoint()
+	change("enlarge move-to-2 recreate")
+	o.leaveFirstBehind()
+	o.stale = o.hosts[0] // otherwise luck could elect the right leaders
+}
+
+// advancePatroni switches over from the primary of the restore point while the client writes.
+func advancePatroni(o *operator) {
+	o.stopHosts(o.hosts[1])
+	o.work()
+	o.startHosts(o.hosts[1])
+	o.markRestorePoint()
+	o.run(o.hosts[0], "patronictl -c config.yml switchover --leader pg1 --candidate pg2 --force")
+	o.leaveFirstBehind()
+}
+
+// advanceFlink lets the job complete more checkpoints, which deletes the one that the restored znodes name.
+func advanceFlink(o *operator) {
+	o.markRestorePoint()
+	o.work()
 }
 
 // advanceClickHouse starts the former leader again, because the page lets that replica catch up.

@@ -37,4 +37,17 @@ func TestBackupOfReference(t *testing.T) {
 	sameTree(t, "after the restore", before, readTree(t, p.addr))
 	c.verify(t)
 	p.checkDigest(kinds[0])
+
+	p.end(syscall.SIGKILL)
+	must(t, os.RemoveAll(filepath.Join(p.dir, "data")))
+	run("sessions=0", "restore", "--expire-sessions", "--from", backup, "--to", cfg)
+	p.start(kinds[0])
+	after := readTree(t, p.addr)
+	for path := range before {
+		ephemeral := strings.HasSuffix(path, "/e") || strings.HasSuffix(path, "/e2")
+		if _, exists := after[path]; exists == ephemeral {
+			t.Errorf("after --expire-sessions, %s exists: %t", path, exists)
+		}
+	}
+	p.checkDigest(kinds[0])
 }

@@ -50,7 +50,7 @@ public abstract class Ledgers extends Workload {
         return found;
     }
 
-    private static Path writtenTo(String ledger) {
+    static Path writtenTo(String ledger) {
         return Path.of(ledger + ".written");
     }
 }

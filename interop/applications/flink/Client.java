@@ -20,13 +20,19 @@ public class Client extends Workload {
     private static final Path LAST_CHECKPOINT = SHARED.resolve("last-checkpoint");
 
     public static void main(String[] args) throws Exception {
+        if (isFirstStart()) {
+            submitJob();
+        }
+        new Client().run();
+    }
+
+    private static void submitJob() throws Exception {
         var config = GlobalConfiguration.loadConfiguration(".");
         var job = new StreamExecutionEnvironment(config);
         job.addSource(new Source()).addSink(new Sink());
         try (var cluster = new RestClusterClient<>(config, "default")) {
             cluster.submitJob(job.getStreamGraph().getJobGraph()).get();
         }
-        new Client().run();
     }
 
     @Override

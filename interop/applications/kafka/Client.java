@@ -45,18 +45,18 @@ public class Client extends Workload {
 
     @Override
     Collection<String> stored() throws Exception {
-        Set<String> units = consume(LEDGER);
+        Set<String> units = consume(List.of(LEDGER));
         units.retainAll(admin.listTopics().names().get());
         return units;
     }
 
-    static Set<String> consume(TopicPartition partition) {
+    static Set<String> consume(List<TopicPartition> partitions) {
         Set<String> units = new HashSet<>();
         try (var consumer = new KafkaConsumer<>(CONFIG, new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(List.of(partition));
-            consumer.seek(partition, 0);
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
-            while (consumer.position(partition) < end) {
+            consumer.assign(partitions);
+            consumer.seekToBeginning(partitions);
+            var ends = consumer.endOffsets(partitions);
+            while (partitions.stream().anyMatch(p -> consumer.position(p) < ends.get(p))) {
                 consumer.poll(Duration.ofSeconds(1)).forEach(record -> units.add(record.value()));
             }
         }
