@@ -34,7 +34,9 @@ const (
 
 // add adds c, or returns the limit that forbids it.
 func (t *table) add(c *conn, opt *Options) (limit string) {
-	if open, most, ok := sock.OpenFiles(c.tcp); ok && open >= most-min(most/8, reservedFiles) {
+	open, most, ok := sock.OpenFiles(c.tcp)
+	reserve := min(most/8, reservedFiles) // local peers may use a quarter of it, so that the doctor gets through
+	if ok && open >= most-reserve && (!sock.IsLocal(c.tcp) || open >= most-reserve*3/4) {
 		return "open files=" + strconv.FormatUint(most, 10)
 	}
 	t.mu.Lock()
