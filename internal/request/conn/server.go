@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
 )
 
@@ -75,6 +76,7 @@ func (s *Server) accept(tcp stream) {
 	}
 	if limit != "" {
 		s.rejected.Add(1)
+		c.client.RecordRefusal(usage.ConnectionLimit, limit)
 		tcp.Close()
 		s.log.limited(slog.LevelWarn, "connection refused: too many", "peer", c.client.PeerIP, "limit", limit)
 		return

@@ -11,6 +11,7 @@ import (
 	"os"
 	"time"
 
+	"paddock/internal/observe/usage"
 	"paddock/internal/security/tlsconf"
 )
 
@@ -31,6 +32,7 @@ func (c *conn) negotiate(opt *Options, deadline time.Time) bool {
 		}
 	case opt.TLS != nil && !opt.TLS.Optional:
 		opt.Counts.Failed.Add(1)
+		c.client.RecordRefusal(usage.Plaintext, "")
 		c.beginClose("does not speak TLS: this port is encrypted")
 		return false
 	case c.tcp.RemoteAddr().(*net.TCPAddr).IP.IsLoopback():
@@ -63,6 +65,7 @@ func (c *conn) startTLS(opt *TLS, counts *Counts, deadline time.Time) error {
 	s, err := newSecured(c.transport, c.tcp, c.in.partial, opt.Config, c.countHandshake)
 	if c.in.partial = nil; err != nil {
 		counts.Failed.Add(1)
+		c.client.RecordRefusal(usage.FailedLogin, "the TLS handshake failed") // err may name the certificate's subject
 		return handshakeError(err, allowed)
 	}
 	// The handshake has verified the chain, and that the peer has its key.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/reply"
 	"paddock/internal/security/acl"
 	"paddock/jute"
@@ -129,6 +130,7 @@ func (c *Client) authFailed(why string) string {
 	}
 	c.reader.login.failed = true
 	c.srv.counts.AuthFailed.Add(1)
+	c.RecordRefusal(usage.FailedLogin, "") // why may have a username
 	if c.srv.failures.Add(c.PeerIP, why, c.srv.now()) {
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paddock/internal/observe/meter"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/query"
 	"paddock/internal/request/reply"
 	"paddock/proto"
@@ -48,10 +49,11 @@ const (
 // disconnected the client.
 func (r *Reader) checkSize(c *Client, q *call) bool {
 	p, size := r.p, headerLen+len(q.body)
-	switch {
-	case size <= p.opt.MaxRequest || q.row == keeperMultiRead:
+	if size <= p.opt.MaxRequest || q.row == keeperMultiRead {
 		return true
-	case q.row.kind != kindWrite:
+	}
+	c.RecordRefusal(usage.Oversized, fmt.Sprintf("%d bytes, limit %d", size, p.opt.MaxRequest))
+	if q.row.kind != kindWrite {
 		r.disconnect(c, fmt.Sprintf("%v of %d bytes is longer than %d (jute.maxbuffer)", q.op, size, p.opt.MaxRequest))
 		return false
 	}

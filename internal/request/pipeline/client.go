@@ -49,6 +49,9 @@ type shared struct {
 	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
 	offered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
 
+	refusalsMu sync.Mutex
+	refusals   map[usage.RefusalKind]usage.Refusal
+
 	usageMu  sync.Mutex
 	recorder atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
 	lastLook time.Duration                  // the last call of Usage

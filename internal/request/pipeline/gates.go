@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/limiter"
 	"paddock/proto"
 )
@@ -128,6 +129,7 @@ func (r *Reader) checkIdentity(c *Client, q *call) bool {
 	if r.p.opt.ACL.Enforced(q.ids) {
 		return true
 	}
+	c.RecordRefusal(usage.FailedLogin, "no credentials for a required scheme")
 	c.send(q, 0, r.p.opt.EnforceAuth, nil, r.p.now())
 	r.disconnect(c, "did not authenticate with a required scheme")
 	return false

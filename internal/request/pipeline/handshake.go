@@ -5,8 +5,10 @@ package pipeline
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"time"
 
 	"paddock/internal/data/session"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/reply"
 	"paddock/internal/security/acl"
 	"paddock/jute"
@@ -49,6 +51,10 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	}
 	c.timeoutMs = terms.negotiate(c.hello.TimeOut)
 	p.mu.Lock()
+	if c.timeoutMs < c.hello.TimeOut && p.now() >= p.nextTimeoutWarning {
+		p.nextTimeoutWarning = p.now() + 10*time.Minute // such clients work, and keep connecting
+		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer, "requestedMs", c.hello.TimeOut, "grantedMs", c.timeoutMs)
+	}
 	role := p.role()
 	ok, why = role.connect(c)
 	p.mu.Unlock()
@@ -94,10 +100,18 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	}
 	v := p.tree.View(c.number)
 	defer v.Close()
-	if seen := proto.Zxid(c.hello.LastZxidSeen); seen > v.Zxid() {
-		return false, "client has seen zxid " + seen.String() + ", this server is at " + v.Zxid().String() + " only: it must try another server"
+	seen := proto.Zxid(c.hello.LastZxidSeen)
+	if seen <= v.Zxid() {
+		return true, ""
 	}
-	return true, ""
+	why = "client has seen zxid " + seen.String() + ", this server is at " + v.Zxid().String() + " only"
+	// A follower may apply a transaction before its leader does, so compare with the last proposal.
+	if l, leads := p.role().(*leader); leads && seen > l.preparer.Last() {
+		c.RecordRefusal(usage.AheadOfLeader, why)
+		return false, why + ": data may be lost, so check the data first, before you restart the client"
+	}
+	c.RecordRefusal(usage.AheadOfFollower, why)
+	return false, why + ": it must try another server"
 }
 
 // handshake is connect for a leader or a learner. They differ in how they resume a

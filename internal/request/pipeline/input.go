@@ -3,9 +3,11 @@
 package pipeline
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/limiter"
 )
 
@@ -94,6 +96,7 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	srv, input := c.srv, &c.srv.admission.input
 	if n > srv.opt.MaxRequest {
 		if !c.reader.keeperForm || n > srv.opt.MaxBatch {
+			c.RecordRefusal(usage.Oversized, fmt.Sprintf("%d bytes, limit %d", n, srv.opt.MaxRequest))
 			return nil
 		}
 		return input.batches.Claim(int64(n), batchShares*int64(srv.opt.MaxBatch))

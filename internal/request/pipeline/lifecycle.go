@@ -11,6 +11,7 @@ import (
 	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
 	"paddock/internal/observe/meter"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/query"
 	"paddock/internal/request/reply"
 )
@@ -28,6 +29,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	p := new(Pipeline)
 	p.opt = opt
 	p.tree = t
+	p.refusals = map[usage.RefusalKind]usage.Refusal{}
 	p.started = opt.Scheduler.Now()
 	p.sessions = session.NewTracker(opt.Tick.Milliseconds())
 	p.budget = reply.NewBudget(int64(opt.OutSum))

@@ -3,10 +3,14 @@
 package pipeline
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"paddock/internal/data/change"
 	"paddock/internal/observe/meter"
+	"paddock/internal/observe/usage"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 )
 
@@ -74,8 +78,12 @@ func (p *Pipeline) measurePrepared(list []*request, began time.Duration) time.Du
 	return now
 }
 
-func (p *Pipeline) overQuota(path string) {
+func (p *Pipeline) overQuota(path string, ids []acl.ID) {
 	p.opt.Meters.Writes.OverQuota.Of(meter.Namespace(path)).Add(1)
+	// A forwarded write has no client here, but its identities include the address.
+	if i := slices.IndexFunc(ids, func(id acl.ID) bool { return id.Scheme == "ip" }); i >= 0 {
+		p.recordRefusal(usage.HardQuota, strings.Clone(ids[i].ID), "")
+	}
 }
 
 // measureChange records the bytes that a transaction writes.

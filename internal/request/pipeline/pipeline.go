@@ -37,6 +37,8 @@ type Pipeline struct {
 	token   uint64               // of the last Barrier
 	ended   recentSet            // global sessions, while local ones are enabled
 
+	nextTimeoutWarning time.Duration // guarded by mu
+
 	resumesMu sync.Mutex // taken last
 	resumes   []*resume  // changed under both mu and resumesMu
 }

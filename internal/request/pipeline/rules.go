@@ -49,6 +49,7 @@ func (p *Pipeline) screen(c *Client) (why string) {
 		return ""
 	}
 	p.admission.rules.CountRefusal(refusal)
+	c.RecordRefusal(usage.ConnectionLimit, "limit."+refusal.Rule)
 	return whyNoPlace(refusal)
 }
 
@@ -60,6 +61,7 @@ func whyNoPlace(r limiter.Refusal) string { return "limit." + r.Rule + " allows 
 func (c *Client) evict(r limiter.Refusal) {
 	c.session.Refused.Store(r)
 	c.srv.admission.rules.CountRefusal(r)
+	c.RecordRefusal(usage.ConnectionLimit, "limit."+r.Rule)
 	c.revoked.Store(true)
 	c.link.Hangup(whyNoPlace(r))
 }

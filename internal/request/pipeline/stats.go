@@ -3,12 +3,14 @@
 package pipeline
 
 import (
+	"maps"
 	"sync/atomic"
 	"time"
 
 	"paddock/internal/data/session"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/reply"
 )
 
@@ -46,6 +48,24 @@ func (c *Client) ResetStats() {
 func (c *Client) Word() {
 	c.stats.word.Store(true)
 	c.stats.received.Add(1)
+}
+
+// RecordRefusal records for the doctor that the client was refused. See usage.Refusal for detail.
+func (c *Client) RecordRefusal(kind usage.RefusalKind, detail string) {
+	c.srv.recordRefusal(kind, c.PeerIP, detail)
+}
+
+func (s *shared) recordRefusal(kind usage.RefusalKind, addr, detail string) {
+	s.refusalsMu.Lock()
+	defer s.refusalsMu.Unlock()
+	s.refusals[kind] = usage.Refusal{Count: s.refusals[kind].Count + 1, Time: s.opt.Scheduler.Now(), Addr: addr, Detail: detail}
+}
+
+// Refusals returns the refusals since the start.
+func (p *Pipeline) Refusals() map[usage.RefusalKind]usage.Refusal {
+	p.refusalsMu.Lock()
+	defer p.refusalsMu.Unlock()
+	return maps.Clone(p.refusals)
 }
 
 // SentWord reports whether Word was called.

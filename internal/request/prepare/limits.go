@@ -22,7 +22,12 @@ func (p *Preparer) quota(path string, count, bytes int64) proto.Code {
 	case ok && count > 0 && q.Limits.CountHard > -1 && q.Used.Count+count > q.Limits.CountHard,
 		ok && bytes != 0 && q.Limits.BytesHard > -1 && q.Used.Bytes+bytes > q.Limits.BytesHard:
 		if p.opt.OverQuota != nil {
-			p.opt.OverQuota(q.Path)
+			p.opt.OverQuota(q.Path, p.req.IDs)
+		}
+		if p.now-p.quotaWarnedAt >= time.Minute.Milliseconds() {
+			p.quotaWarnedAt = p.now
+			p.opt.Logger.Warn("a hard quota refuses writes", "path", q.Path,
+				"count", q.Used.Count, "countLimit", q.Limits.CountHard, "bytes", q.Used.Bytes, "bytesLimit", q.Limits.BytesHard)
 		}
 		return proto.ErrQuotaExceeded
 	}
