@@ -76,13 +76,14 @@ type Ballots struct {
 	// last call reports the current state. It is taken before mu.
 	callbackMu sync.Mutex
 
-	mu      sync.Mutex
-	own     []quorum.Addr
-	hello   []byte // opening message
-	peers   map[int64]*peer
-	unknown int             // peers that no membership knows
-	era     context.Context // ends with the next Reset, or with Close
-	endEra  context.CancelFunc
+	mu       sync.Mutex
+	own      []quorum.Addr
+	hello    []byte // opening message
+	peers    map[int64]*peer
+	rejected plainError      // the last TLS or SASL failure of an accepted connection, until one succeeds
+	unknown  int             // peers that no membership knows
+	era      context.Context // ends with the next Reset, or with Close
+	endEra   context.CancelFunc
 }
 
 const (
@@ -275,7 +276,7 @@ type peer struct {
 	unknown bool     // it counts in Ballots.unknown
 
 	failedAt time.Time // when a failed dial was last logged; zero once there is a connection
-	failure  string    // the error of that dial
+	failure  string    // the Summary of that dial's error
 	trouble  error     // why the last dial or connection has ended
 
 	shaking *shaking // the dial's handshake, if nobody has named itself on its connection

@@ -91,6 +91,11 @@ func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 		}
 		return b.authenticate(o, b.quiet())
 	})
+	if failed, ok := errors.AsType[authError](err); ok {
+		b.mu.Lock()
+		b.rejected, _ = errors.AsType[plainError](failed.error) // the full text may have a username
+		b.mu.Unlock()
+	}
 	if err == nil {
 		err = b.challenge(era, sid, back, newBallot(c, arrival))
 	}
@@ -210,6 +215,7 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 			p.conn, p.askedAt = c, time.Time{}
 			p.request = Call{}
 			p.failedAt = time.Time{}
+			b.rejected = ""
 		}
 		if c.arrival == 0 && old == nil {
 			p.dialing, p.lost = false, false

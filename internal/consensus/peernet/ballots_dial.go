@@ -78,10 +78,10 @@ func (b *Ballots) warnDialFailed(p *peer, err error) {
 		return
 	}
 	b.mu.Lock()
-	due := p.failedAt.IsZero() || time.Since(p.failedAt) >= time.Minute || err.Error() != p.failure
+	due := p.failedAt.IsZero() || time.Since(p.failedAt) >= time.Minute || Summary(err) != p.failure
 	if due {
 		p.failedAt = time.Now()
-		p.failure = err.Error()
+		p.failure = Summary(err)
 	}
 	b.mu.Unlock()
 	if due {
@@ -105,7 +105,7 @@ func (b *Ballots) warnNoDialBack(p *peer) {
 	case time.Since(p.askedAt) >= b.opt.BackWithin:
 		p.warned = true
 		b.opt.Logger.Warn("no election connection: the server can be reached, but does not connect back. Either it cannot reach this server at its address, "+
-			"or another server has the same myid", "sid", p.sid, "own_sid", b.opt.Sid, "own_address", hostPorts(b.own, electionPort))
+			"another server has the same myid, or the TLS or SASL settings differ", "sid", p.sid, "own_sid", b.opt.Sid, "own_address", hostPorts(b.own, electionPort))
 	}
 }
 

@@ -79,14 +79,12 @@ func (p *port) authenticate(o *opening, quiet time.Duration) error {
 		return nil
 	}
 	writeToken(o, saslFailure, []byte{})
-	if err = asAuthError(fmt.Errorf("SASL: %w", err)); s.Required {
+	if err = asAuthError(fmt.Errorf("%w: %w", errSASL, err)); s.Required {
 		return err
 	}
 	p.report("a server has failed SASL, and is accepted because quorum.auth.serverRequireSasl is false", o, err)
 	return nil
 }
-
-var errNoSASL = errors.New("the peer does not begin SASL, which quorum.auth.serverRequireSasl requires")
 
 var errTooManyTokens = fmt.Errorf("the exchange has not ended after %d messages", maxTokens)
 

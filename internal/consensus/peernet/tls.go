@@ -43,7 +43,7 @@ func (t *TLS) accept(o *opening) error {
 	case err == io.EOF: // a port check, such as the doctor's
 		return errOnlyAsked
 	case first == handshakeRecord && t.Server == nil:
-		return errors.New("the peer speaks TLS, which needs sslQuorum=true or portUnification=true here")
+		return errPeerTLS
 	case first == handshakeRecord:
 		return o.encrypt(tls.Server(o.Conn, t.Server))
 	case !t.Required:
@@ -51,7 +51,7 @@ func (t *TLS) accept(o *opening) error {
 	case err != nil:
 		return fmt.Errorf("no TLS handshake: %w", tlsconf.Explain(err))
 	}
-	return errors.New("the peer does not speak TLS: it needs sslQuorum=true, or this server portUnification=true")
+	return errPeerPlain
 }
 
 func (o *opening) encrypt(c *tls.Conn) error {

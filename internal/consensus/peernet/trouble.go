@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -21,9 +22,12 @@ const (
 	errNoAnswer   plainError = "it accepts connections, but does not respond"
 	errHangsUp    plainError = "it closes the connection without responding (check myid, TLS and SASL)"
 	errEnded      plainError = "the connection was closed"
-	errNoDialBack plainError = "it does not connect back (its myid is wrong, or it cannot reach this server)"
+	errNoDialBack plainError = "it does not connect back (it cannot reach this server, its myid is wrong, or the TLS or SASL settings differ)"
 	errTLS        plainError = "TLS handshake"
 	errSASL       plainError = "SASL"
+	errPeerTLS    plainError = "the peer speaks TLS, which needs sslQuorum=true here"
+	errPeerPlain  plainError = "the peer does not speak TLS: it needs sslQuorum=true"
+	errNoSASL     plainError = "the peer does not begin SASL, which quorum.auth.serverRequireSasl requires"
 )
 
 // A server that looks for a leader repeats its vote after 2 s at the latest, and Apache's after a minute.
@@ -48,6 +52,8 @@ func (b *Ballots) Trouble(sid int64, electing time.Duration) error {
 	switch {
 	case heard == nil && p.trouble == nil:
 		return errNotYet
+	case heard == nil && Responds(p.trouble) && !IsSecurityError(p.trouble) && IsSecurityError(b.rejected):
+		return b.rejected // a rejected connection has no proven id, but this peer runs and fails to connect
 	case heard == nil:
 		return p.trouble
 	}
@@ -59,6 +65,17 @@ func (b *Ballots) Trouble(sid int64, electing time.Duration) error {
 		return errSilent
 	}
 	return nil
+}
+
+// IsSecurityError reports whether TLS or SASL has failed, other than by a timeout.
+func IsSecurityError(err error) bool {
+	plain, _ := errors.AsType[plainError](err)
+	return slices.Contains([]plainError{errTLS, errSASL, errPeerTLS, errPeerPlain, errNoSASL}, plain) && !isTimeout(err)
+}
+
+// Responds reports whether err shows that the peer is running.
+func Responds(err error) bool {
+	return IsSecurityError(err) || errors.Is(err, errNoDialBack) || errors.Is(err, errHangsUp)
 }
 
 // endOf describes the end of an election connection.
