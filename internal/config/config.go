@@ -136,7 +136,8 @@ type Config struct {
 	// SecretFiles are the files of the configuration that hold a secret.
 	SecretFiles []string
 	// Warnings are complete lines for the log, in a stable order.
-	Warnings []string
+	Warnings        []string
+	IgnoredJVMFlags []string // one of the Warnings lists them too
 }
 
 // Given is one setting as it was written.

@@ -139,7 +139,7 @@ func Load(src Source) (*Config, error) {
 	if len(l.ignored) > 0 {
 		l.warnings = append(l.warnings, "ignored JVM flags: "+strings.Join(l.ignored, " "))
 	}
-	l.cfg.Warnings = l.warnings
+	l.cfg.Warnings, l.cfg.IgnoredJVMFlags = l.warnings, l.ignored
 	return l.cfg, nil
 }
 

@@ -296,7 +296,7 @@ func TestSurvivorKeepsWritesOfRemovedServers(t *testing.T) {
 			if tc.extra == asEnsemble {
 				c.servesNobody(sid)
 			}
-			isRefused("use paddock server recover")
+			isRefused("paddock server recover")
 
 			switch {
 			case tc.givesUp && tc.extra == asEnsemble:

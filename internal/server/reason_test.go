@@ -52,12 +52,29 @@ func TestReasonNamesTheMissingVoters(t *testing.T) {
 			tc.fault(c, c.nameMembers())
 			c.Start(2)
 			time.Sleep(30 * time.Second)
-			c.gives(2, "too few voters answer (no quorum); server 1: "+tc.want+"; server 3: "+tc.want+". Start", "paddock server recover")
+			c.gives(2, "too few voters answer (no quorum); server 1: "+tc.want+"; server 3: "+tc.want+". Start")
 			if reason := c.reason(2); strings.Contains(reason, "example") || strings.Contains(reason, "127.") {
 				t.Errorf("a stranger learns an address: %s", reason)
 			}
 		})
 	}
+}
+
+func TestRecoveryIsOfferedOnlyWithData(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "ppp", "")
+		c.Start(1)
+		time.Sleep(time.Second)
+		if reason := c.reason(1); strings.Contains(reason, "recover") {
+			t.Errorf("an empty server says: %s", reason)
+		}
+		c.Start(2, 3)
+		c.create(c.connect(c.Leader()), "/a")
+		c.agree()
+		c.kill(2, 3)
+		time.Sleep(30 * time.Second)
+		c.gives(1, `"paddock server recover /etc/zookeeper/zoo.cfg --gone 2,3"`)
+	})
 }
 
 func TestReasonHasAddressesIfTheWhitelistAllows(t *testing.T) {
@@ -115,7 +132,7 @@ func TestReasonNamesAClosedQuorumPort(t *testing.T) {
 		c.Members[leader-1] = strings.Join(fields, ":")
 		c.Start(1)
 		time.Sleep(15 * time.Second)
-		c.gives(1, fmt.Sprintf("server %d: on the quorum port, it refuses connections", leader))
+		c.gives(1, fmt.Sprintf("server %d: on the quorum port, it refuses connections", leader), "open the quorum port")
 	})
 }
 
@@ -177,7 +194,7 @@ func TestCloneSaysThatItIsOne(t *testing.T) {
 	})
 }
 
-func TestLastingWaitIsLoggedOnce(t *testing.T) {
+func TestLastingWaitIsLoggedRarely(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := newCluster(t, "ppp", "")
 		c.Start()
@@ -192,6 +209,10 @@ func TestLastingWaitIsLoggedOnce(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		if got := errors(); len(got) != 1 || !strings.Contains(got[0], "server 3: it refuses connections (dial tcp") {
 			t.Errorf("the errors are %q", got)
+		}
+		time.Sleep(10 * time.Minute)
+		if got := errors(); len(got) != 2 {
+			t.Errorf("want one reminder, got %q", got)
 		}
 		c.Start(2)
 		c.Leader()

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -30,6 +31,7 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 	for _, s := range r.Servers {
 		if !s.HistoryFrom.IsZero() {
 			line("history of %s reaches back to %s", s.Name, past.Stamp(s.HistoryFrom.UnixMilli()))
+			break // the JSON has the other servers
 		}
 	}
 	for _, s := range r.Servers {
@@ -43,24 +45,25 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 		line("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem)
 		line("    %s", f.Advice)
 	}
-	for _, u := range joinServers(r.Unchecked) {
-		line("not checked [%s] %s: %s", strings.Join(u.Checks, ", "), u.Server, u.Reason)
+	if len(r.Unchecked) > 0 {
+		line("not checked %s", strings.Join(byReason(r.Unchecked), "; "))
 	}
 	line("%s", r.Summary())
 	return out.Flush()
 }
 
-// joinServers merges the entries that differ only in their server.
-func joinServers(all []doctor.Unchecked) (joined []doctor.Unchecked) {
+// byReason returns one text for each reason, with all its checks and servers.
+func byReason(all []doctor.Unchecked) (texts []string) {
+	checks, servers := map[string][]string{}, map[string][]string{}
 	for _, u := range all {
-		i := slices.IndexFunc(joined, func(j doctor.Unchecked) bool { return j.Reason == u.Reason && slices.Equal(j.Checks, u.Checks) })
-		if i < 0 {
-			joined = append(joined, u)
-		} else {
-			joined[i].Server += ", " + u.Server
-		}
+		checks[u.Reason] = append(checks[u.Reason], u.Checks...)
+		servers[u.Reason] = append(servers[u.Reason], u.Server)
 	}
-	return joined
+	for _, reason := range slices.Sorted(maps.Keys(checks)) {
+		names := slices.DeleteFunc(slices.Clone(doctor.Checks), func(c string) bool { return !slices.Contains(checks[reason], c) })
+		texts = append(texts, fmt.Sprintf("[%s] %s: %s", strings.Join(names, ", "), strings.Join(slices.Compact(servers[reason]), ", "), reason))
+	}
+	return texts
 }
 
 // printable keeps text from servers and file names from controlling the terminal.

@@ -18,7 +18,7 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range all {
 		if !asJSON {
-			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), s.Reason}
+			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), cmp.Or(s.Reason, s.Warning)}
 			fmt.Fprintln(table, strings.TrimSpace(strings.Join(cells, "\t")))
 		} else if err := json.NewEncoder(w).Encode(s); err != nil {
 			return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"paddock/internal/data/lineage"
 )
@@ -48,5 +47,5 @@ func (c *Check) FailbackWait() (conflict Conflict, found bool) {
 
 func failbackConflict(staleID int64, stale lineage.Card, survivorID int64, survivor lineage.Card) Conflict {
 	text, steps := lineage.ExplainFailback(staleID, stale, survivorID, survivor)
-	return Conflict{Key: fmt.Sprint("failback ", survivorID), Text: text, Steps: steps, Remedy: strings.Join(steps, " ")}
+	return Conflict{Key: fmt.Sprint("failback ", survivorID), Text: text, Steps: steps}
 }

@@ -32,6 +32,7 @@ type Diagnostics struct {
 	Rival   string        `json:"second_ensemble,omitempty"` // both sides, if another leader serves the same history
 
 	RecoveryWaits string `json:"recovery_waits,omitempty"` // why its recovery has not begun, and the remedy
+	LastResort    string `json:"last_resort,omitempty"`    // the end of its response to redy, if it offers a recovery
 
 	DigestStatus zab.DigestStatus       `json:"verdict,omitzero"` // if the tree differs, or once did
 	Replaced     []storage.ReplacedData `json:"replaced,omitempty"`
@@ -46,9 +47,10 @@ type Diagnostics struct {
 
 	Changeable map[string]string `json:"changeable,omitempty"` // the other keys that paddock admin set can change
 
-	Zxid    proto.Zxid    `json:"zxid"`
-	Digest  uint64        `json:"digest"` // of the tree at Zxid; 0 is unknown
-	Clients []ClientFacts `json:"clients"`
+	Zxid    proto.Zxid                          `json:"zxid"`
+	Digest  uint64                              `json:"digest"` // of the tree at Zxid; 0 is unknown
+	Clients []ClientFacts                       `json:"clients"`
+	Refused map[usage.RefusalKind]usage.Refusal `json:"refused,omitempty"`
 
 	MostSessions HostFacts     `json:"most_sessions,omitzero"` // zero unless a host has many
 	MostGrown    *usage.Holder `json:"most_grown,omitempty"`   // nil unless memory is short

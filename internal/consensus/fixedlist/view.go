@@ -200,7 +200,7 @@ func (v View) Objection(candidate quorum.Position) string {
 	if v.Behind() && candidate.Zxid <= v.own.Zxid {
 		return fmt.Sprintf("the previous voters continued without this server, and the configured voters are %v. "+
 			"Start a configured voter that has their data, or run this server and the previous voters with "+
-			"the old server list until it has caught up. To discard their writes, use paddock server recover", v.ownText())
+			"the old server list until it has caught up. To discard their writes, see paddock server recover --help", v.ownText())
 	}
 	return ""
 }

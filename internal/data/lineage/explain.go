@@ -2,10 +2,13 @@
 
 package lineage
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
+
+// UsualConfig stands for zoo.cfg in advice. Any client can read that advice, so it has no real path.
+const UsualConfig = "/etc/zookeeper/zoo.cfg"
+
+// BackupCommand saves all data of a server, even one that is stopped or has no quorum.
+const BackupCommand = `"paddock backup --from ` + UsualConfig + ` --uncommitted /var/backups/paddock-conflict"`
 
 // String describes the data for an operator.
 func (c Card) String() string {
@@ -53,11 +56,6 @@ func Conflict(own Card, otherName string, other Card) string {
 	return fmt.Sprintf("this server has %s; %s has %s", own, otherName, other)
 }
 
-// Remedies returns RemedySteps as one text.
-func Remedies(own Card, otherName string, other Card, outvoted bool) string {
-	return strings.Join(RemedySteps(own, otherName, other, outvoted), " ")
-}
-
 // RemedySteps says how to end a conflict in favour of either history, the less harmful way first.
 // outvoted says that the other history is the one in service.
 func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps []string) {
@@ -70,7 +68,7 @@ func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps [
 	}
 	if !own.spare() && !other.spare() {
 		// A foreign member and one that new servers have outnumbered see the same cards.
-		steps = append(steps, "Both data sets have served clients, so first back up both with paddock backup, and determine which one the clients need.")
+		steps = append(steps, "Both data sets have served clients, so first back up both with "+BackupCommand+", and determine which one the clients need.")
 	}
 	if yields {
 		return append(steps, theirs, ours)
@@ -81,16 +79,16 @@ func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps [
 // Explain says why a server whose data is own stays out for a successor, and what ends that.
 // inContainer says that the server runs in a container, in which no command finds it stopped.
 func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []string) {
-	takeBack := `stop its servers and this one, and run "paddock server recover --take-back" here`
+	takeBack := `stop its servers and this one, and run "paddock server recover ` + UsualConfig + ` --take-back" on this server`
 	if inContainer {
 		takeBack = `stop its servers, and run "paddock container recover --take-back" in this container`
 	}
 	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage %s after zxid %s, as reported by server %d", own, r.ID, r.At, r.Server)
 	return text, []string{
-		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data.",
-		"This server may have writes that the recovered ensemble lacks, so first save them with paddock backup --uncommitted.",
-		"To join the recovered ensemble, stop this server, move its version-2 directories away, and add it there as a new member. " +
+		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
+		"To join the recovered ensemble (the normal choice), stop this server, move its version-2 directories away, and add it there as a new member. " +
 			"Its server list must name the survivors as voters. Wait until it is ready before you start another empty server.",
+		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
 	}
 }
 

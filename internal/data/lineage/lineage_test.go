@@ -397,7 +397,7 @@ func TestHarmlessRemedyComesFirst(t *testing.T) {
 		{"single server that came late", Card{Lineage: Lineage{Origin: single}, Zxid: 5}, fresh, true, []string{look, yield, insist}},
 		{"forgotten", live, Card{Lineage: settled("y", restored), Zxid: restored.Zxid}, true, []string{look, yield, insist}},
 	} {
-		text := Remedies(tc.own, "server 2", tc.other, tc.outvoted)
+		text := strings.Join(RemedySteps(tc.own, "server 2", tc.other, tc.outvoted), " ")
 		if !regexp.MustCompile("^" + strings.Join(tc.want, ".*")).MatchString(text) {
 			t.Errorf("%s: %s", tc.name, text)
 		}

@@ -13,6 +13,7 @@ import (
 	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/watch"
+	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
 )
 
@@ -25,6 +26,9 @@ func (a *Admin) diagnostics() answer {
 		d.Rival = h.LineageStatus.Rival
 		d.RecoveryWaits = h.LineageStatus.RecoveryWaits
 		d.DigestStatus = h.DigestStatus
+		if h.Reason != nil {
+			d.LastResort = h.Reason.LastResort
+		}
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
 			d.ComparedAt, d.Differed = a.src.Pipeline.Comparison().Last()
@@ -45,6 +49,13 @@ func (a *Admin) diagnostics() answer {
 	}
 	for _, h := range a.sessionHosts(1, a.allows("diag", true)) {
 		d.MostSessions = diag.HostFacts{Addr: h.Addr, Sessions: h.Sessions}
+	}
+	d.Refused = a.src.Pipeline.Refusals()
+	for kind, r := range d.Refused {
+		if !a.allows("diag", true) && a.src.Config.Secure.Addr != "" { // as in sessionHosts
+			r.Addr = usage.Hidden
+			d.Refused[kind] = r
+		}
 	}
 	d.Memory = new(a.src.Pipeline.MemoryStatus())
 	d.MostGrown = a.mostGrown(a.allows("diag", true))
@@ -81,6 +92,9 @@ func (a *Admin) lineage() answer {
 		h.Sid, a.mode(), id, strings.Join(predecessors, " "), a.Started(), isSuccessor)
 	if rival := h.LineageStatus.Rival; rival != "" {
 		text += "Second ensemble: " + rival + ". " + zab.RivalRemedy + "\n"
+	}
+	if kinds := a.src.Pipeline.MemoryStatus().Refusing; len(kinds) > 0 {
+		text += "Warning: memory.dataLimit is reached, so it rejects requests that need more memory for " + strings.Join(kinds, ", ") + "\n"
 	}
 	if url := a.adminURL.Load(); url != nil && a.local {
 		text += "Admin: " + *url + "\n"

@@ -13,15 +13,17 @@ import (
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/data/lineage"
 	"paddock/internal/sys/duration"
 	"paddock/proto"
 )
 
 // A Reason is a server's one answer to the question why it does not serve, and what the operator should do.
 type Reason struct {
-	Cause   string    // a clause about the server, without a full stop
-	Missing []Missing // the voters that it does not reach
-	Remedy  string    // whole sentences without the last full stop, or ""
+	Cause      string    // a clause about the server, without a full stop
+	Missing    []Missing // the voters that it does not reach
+	Remedy     string    // whole sentences without the last full stop, or ""
+	LastResort string    // continues Remedy with the offer of a recovery, or ""
 }
 
 // Missing is a voter with the last error about it.
@@ -52,10 +54,8 @@ func (r *Reason) text(detailed bool) string {
 	if r.Remedy == "" {
 		return text
 	}
-	return text + ". " + r.Remedy
+	return text + ". " + r.Remedy + r.LastResort
 }
-
-const adviceDoctor = `If this persists, run "paddock doctor" with the addresses of all members`
 
 // whyNotServing returns nil if a server with the status s serves. view.mu must not be held.
 func (n *node) whyNotServing(s zab.Status) *Reason {
@@ -63,7 +63,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		if n.DigestStatus().SuspectsGap() {
 			return &Reason{Cause: err.Error(), Missing: n.missingVoters(s), Remedy: digestcheck.AdviceGap}
 		}
-		return &Reason{Cause: err.Error(), Remedy: adviceDoctor}
+		return &Reason{Cause: err.Error(), Remedy: "Keep all voters running, so that a quorum can determine the correct data"}
 	}
 	guards := n.LineageStatus()
 	if guards.Outside != "" {
@@ -99,26 +99,41 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		wait = "its quorum port cannot be opened. Free the port, or correct this server's server.N line; see the log for the error"
 	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
 		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
+	case slices.ContainsFunc(r.Missing, func(m Missing) bool { return peernet.IsSecurityError(m.Err) }):
+		r.Remedy = "Give all servers matching sslQuorum, ssl.quorum.* and quorum.auth.* settings, with valid certificates and credentials, and restart those that you change"
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
-		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check the network and firewall for their election ports. " +
-			`Only if they are permanently lost, run "` + n.recoverCommand() + `"`
+		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check their server.N lines, DNS and the firewall for their election ports"
+		r.LastResort = n.offerRecovery(r.Missing, guards.Last)
 	case guards.VoterLacksLog:
 		wait = "the voters that have the latest writes are missing an earlier transaction log. " + digestcheck.AdviceGap
+	case s.Role != proto.Looking && len(r.Missing) > 0 && s.Stage != zab.Synchronization, len(r.Missing) == 1 && n.ballots.Connected(r.Missing[0].Sid): // elections work
+		r.Remedy = "If this persists, open the quorum port (the first port of each server.N line) in the firewall between all servers, and check that their server.N lines agree"
 	}
 	if wait != "" {
 		cause, remedy, _ := strings.Cut(wait, ". ")
 		r.Cause += ": " + cause
 		r.Remedy = remedy
 	}
-	r.Remedy = cmp.Or(r.Remedy, adviceDoctor)
+	r.Remedy = cmp.Or(r.Remedy, "If this persists, read the logs of this server and of the leader")
 	return r
 }
 
-func (n *node) recoverCommand() string {
-	if n.opt.State.Managed != nil {
-		return "paddock container recover"
+// offerRecovery returns "" unless this server has data, up to the zxid last, and a quorum may be lost for good.
+func (n *node) offerRecovery(missing []Missing, last proto.Zxid) string {
+	silent := slices.DeleteFunc(slices.Clone(missing), func(m Missing) bool { return peernet.Responds(m.Err) })
+	if last == 0 && n.opt.State.Managed == nil || n.isQuorumWithout(silent) { // a container can also recover from a backup
+		return ""
 	}
-	return "paddock server recover"
+	const onlyIf = ". Only if they are permanently lost, "
+	if n.opt.State.Managed != nil {
+		return onlyIf + `run "paddock container recover"`
+	}
+	var gone []string
+	for _, m := range silent {
+		gone = append(gone, fmt.Sprint(m.Sid))
+	}
+	return onlyIf + fmt.Sprintf(`stop each survivor, remove the lost servers from its server list and run "paddock server recover %s --gone %s"`,
+		lineage.UsualConfig, strings.Join(gone, ","))
 }
 
 // isQuorumWithout reports whether the voters that are not missing can elect a leader. They need a quorum
@@ -183,7 +198,8 @@ const (
 	watchEvery = time.Second
 	// waitLasts is longer than an election, and than the start of the members of an ensemble one after the other.
 	waitLasts   = 10 * time.Second
-	repeatAfter = time.Minute // the least time between two lines about one wait
+	repeatAfter = time.Minute      // the least time between two lines about one wait
+	remindAfter = 15 * time.Minute // the most, so that the cause stays near the end of the log
 )
 
 // watchWaits logs a wait that lasts as an error, and again when its reason changes. It runs until the driver stops.
@@ -205,7 +221,7 @@ func (n *node) watchWaits() {
 		copiesData := s.Stage == zab.Synchronization // which may take long, and has initLimit
 		due := waited >= waitLasts && (logged == "" || waited >= loggedAt+repeatAfter)
 		r := n.whyNotServing(n.view.current())
-		if r != nil && due && !copiesData && r.Error() != logged {
+		if r != nil && due && !copiesData && (r.Error() != logged || waited >= loggedAt+remindAfter) {
 			logged, loggedAt = r.Error(), waited
 			n.log.Error("this server does not serve: "+r.Detailed(), "for", waited)
 		}

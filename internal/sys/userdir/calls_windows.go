@@ -41,3 +41,6 @@ func RemoveAll(name string) error { return os.RemoveAll(name) }
 
 // SetTime sets both times of a file.
 func SetTime(name string, t time.Time) error { return os.Chtimes(name, t, t) }
+
+// OwnerCannotWrite reports false.
+func OwnerCannotWrite(home, dir string) (uid uint32, denied bool) { return 0, false }

@@ -64,7 +64,7 @@ func (e *exam) checkAddresses(s *server) {
 }
 
 func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
-	const advice = "Use a hostname that the other servers can reach. To listen on every address, set quorumListenOnAllIPs=true."
+	const advice = "Use a hostname that the other servers can reach, or correct /etc/hosts. To listen on every address, set quorumListenOnAllIPs=true."
 	spread := slices.ContainsFunc(members.Members, func(m quorum.Member) bool { return e.reach(s, m) == quorum.Network })
 	var ports []port
 	for _, m := range members.Members {
@@ -75,7 +75,7 @@ func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
 				label(id), host).advise(advice)
 		case m.ID == id && (s.cfg == nil || s.cfg.Ensemble.ListenOnAllIPs): // it may listen elsewhere too
 		case reach != quorum.Network && spread:
-			e.find(failure, "addresses", s, "%s has the address %s, which is unreachable from other machines", label(m.ID), host).advise(advice)
+			e.find(failure, "addresses", s, "%s has the address %s, which resolves to a loopback or wildcard address here, so it is unreachable from other machines", label(m.ID), host).advise(advice)
 		}
 	}
 	e.checkClashes(s, ports)
@@ -149,16 +149,18 @@ func (e *exam) checkPorts(s *server) {
 			p.host = "127.0.0.1"
 		}
 		if addr := hostPort(p.host, p.number); e.isHere(p.host) && e.probe(addr) == nil {
-			e.find(failure, "ports", s, "the server does not respond, but a process is listening on %s, %s", p.name, addr).
+			e.find(failure, "ports", s, "the server does not respond, but a process is listening on %s, %s (%v)", p.name, addr, s.failed["srvr"]).
 				advise("Find it with ss -ltnp. If it is another program, stop it or change the port. If it is another member, check myid. " +
-					"If it is this server, it is starting, hangs or has too many connections: read its log.")
+					"If it is this server, it is starting, hangs, requires TLS or has too many connections: read its log.")
+			return
 		}
 	}
 }
 
 // checkPeers dials the ports that this member needs: all election ports, and the leader's quorum port.
 func (e *exam) checkPeers(s *server) {
-	if !s.cfg.Distributed() || e.skips("peers") {
+	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server") // checkState reports the server's own reason
+	if !s.cfg.Distributed() || e.skips("peers") || knowsWhy {
 		return
 	}
 	var ports []port
@@ -177,7 +179,7 @@ func (e *exam) checkPeers(s *server) {
 	errs := make([]error, len(ports))
 	words.InParallel(len(ports), func(i int) { errs[i] = e.probe(hostPort(ports[i].host, ports[i].number)) })
 	for i, err := range errs {
-		advice := "If that server is down, see its own findings and log, and start it. Otherwise check its server.N line and the firewall, in both directions."
+		advice := "If that server is down, read its log and start it. Otherwise check its server.N line and the firewall, in both directions."
 		if _, ok := errors.AsType[*net.DNSError](err); ok {
 			advice = "Correct the name, DNS or /etc/hosts."
 		}

@@ -63,7 +63,8 @@ func (e *exam) askServer(s *server) {
 		e.askClients(s)
 	}
 	if s.diag == nil && s.Paddock && s.Mode != "standalone" { // the default whitelist lacks diag
-		s.rival = strings.TrimSuffix(e.SecondEnsemble(e.ctx, s.addr), ". "+zab.RivalRemedy)
+		rival, _ := e.Alarms(e.ctx, s.addr)
+		s.rival = strings.TrimSuffix(rival, ". "+zab.RivalRemedy)
 	}
 }
 

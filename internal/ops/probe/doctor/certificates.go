@@ -27,7 +27,7 @@ const (
 // renewal that the server has not loaded.
 func (e *exam) checkCertificates(s *server) {
 	if s.cfg == nil && (!s.Paddock || s.metrics == nil) {
-		e.unchecked(s, "the key stores are unknown without the server's zoo.cfg", "certificates")
+		e.unchecked(s, needsConfig, "certificates")
 	}
 	for _, kind := range []string{"client", "quorum"} {
 		if seconds, ok := s.metrics["paddock_"+kind+"_certificate_seconds_left"]; ok {

@@ -3,10 +3,15 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
+
+	"paddock/internal/consensus/diag"
+	"paddock/internal/observe/usage"
 )
 
 // One look cannot show growth, so a leak is a count that few programs need.
@@ -59,7 +64,7 @@ func (e *exam) checkConnections(s *server) {
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
 		switch n := byHost[host]; {
 		case limit > 0 && near(int64(n), int64(limit)):
-			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d", host, n, limit).advise(advice)
+			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d, at which new ones are refused", host, n, limit).advise(advice)
 		case n >= manyConnections:
 			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(advice)
 		}
@@ -103,5 +108,42 @@ func (e *exam) checkLibraries(s *server) {
 			who += fmt.Sprintf(", like %s,", count(len(affected)-1, "other"))
 		}
 		e.find(fault.level, "library", s, "the client %s %s", who, fault.problem).advise(fault.advice)
+	}
+}
+
+var refusalTexts = map[usage.RefusalKind]struct{ what, advice string }{
+	usage.AheadOfLeader: {"clients that have seen a later zxid than its own, so data may be lost",
+		"Check the data first: look for a wiped or unmounted dataDir, a restore, or clients of another ensemble. " +
+			"Put missing data back before you restart the clients, or they will continue without it."},
+	usage.AheadOfFollower: {"clients that have seen a later zxid", "This is normal while it catches up. If the leader refuses them too, check the data first."},
+	usage.Oversized:       {"requests larger than jute.maxbuffer", "Send less data, or raise jute.maxbuffer on all servers and clients."},
+	usage.Plaintext:       {"plaintext connections to its TLS port", "Enable TLS in that client, or give it the plaintext port."},
+	usage.FailedLogin:     {"logins", "Check that client's credentials, or its certificate and trust store. The server's log has the error."},
+	usage.ConnectionLimit: {"connections over a limit", "Check that host for a connection leak, or raise the limit."},
+	usage.HardQuota:       {"writes over a hard quota", "Delete znodes, or raise the quota. The server's log has the path and the limit."},
+}
+
+// checkRefusals reports each kind of refusal once, on the server that had the latest. Anybody can cause one, so most are notes.
+func (e *exam) checkRefusals() {
+	for _, kind := range slices.Backward(slices.Sorted(maps.Keys(refusalTexts))) { // AheadOfLeader first
+		var latest *server
+		var r usage.Refusal
+		var total int64
+		for _, s := range e.servers {
+			own := cmp.Or(s.diag, new(diag.Diagnostics)).Refused[kind]
+			total += own.Count
+			if own.Time.After(r.Time) {
+				latest, r = s, own
+			}
+		}
+		if latest == nil || kind == usage.AheadOfFollower && e.hasAdvice(refusalTexts[usage.AheadOfLeader].advice) {
+			continue
+		}
+		level, age := note, latest.diag.Time.Sub(r.Time)
+		if kind == usage.AheadOfLeader && age < 10*time.Minute {
+			level = warning
+		}
+		e.find(level, "connections", latest, "refused %s (%s, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
+			age.Round(time.Second), strings.TrimSuffix(r.Addr+": "+r.Detail, ": ")).advise(refusalTexts[kind].advice)
 	}
 }

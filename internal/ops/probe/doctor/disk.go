@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -42,7 +44,7 @@ func (e *exam) checkRoom(s *server) {
 	for _, dir := range [][2]string{{"dataDir", "paddock_data_dir_free_bytes"}, {"dataLogDir", "paddock_log_dir_free_bytes"}} {
 		free, ok := s.metrics[dir[1]]
 		if !ok {
-			e.unchecked(s, "the free space is unknown without the server's zoo.cfg", "disk")
+			e.unchecked(s, needsConfig, "disk")
 			return
 		}
 		e.judgeRoom(s, dir[0], int64(free))
@@ -78,12 +80,25 @@ func (e *exam) checkFlush(s *server) {
 	if e.skips("disk") {
 		return
 	}
+	level := warning
+	if s.state() == "down" {
+		level = failure
+	}
 	dir := e.filesOf(s.cfg.DataLogDir)
+	for _, files := range []string{datadir.Files(s.cfg.DataDir), datadir.Files(s.cfg.DataLogDir)} {
+		if uid, denied := userdir.OwnerCannotWrite(s.cfg.DataDir, files); denied {
+			e.find(level, "disk", s, "the owner of dataDir cannot write to %s", files).advise(fmt.Sprintf("As root, run: chown -RH %d %s", uid, files))
+			return
+		}
+	}
 	if free, err := e.fs.Free(dir); err == nil && free < leastRoom {
 		e.unchecked(s, "fsync latency was not measured, because disk space is too low", "disk")
 		return
 	}
 	switch median, err := e.measureFlush(dir); {
+	case errors.Is(err, fs.ErrPermission) && s.state() == "down":
+		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).
+			advise("Make sure that the server's user owns that directory and can write to it. Then start the server.")
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or run paddock doctor as the server's user: "+err.Error(), "disk")
 	case err != nil:
@@ -128,11 +143,16 @@ func flush(f vfs.File, size, offset int) error {
 	return f.Datasync()
 }
 
-// checkMeanFlush judges the server's own measurement.
-func (e *exam) checkMeanFlush(s *server) {
-	n, ms := s.metrics["cnt_fsynctime"], s.metrics["sum_fsynctime"]
-	if n >= flushes && ms/n > float64(slowFlush.Milliseconds()) {
-		e.find(warning, "disk", s, "the log's disk is slow: the server's %.0f flushes took %.0f ms on average", n, ms/n).
+// checkServerFlushes judges the server's own measurement. A long healthy past dilutes the mean,
+// so it prefers the recent median, which needs the Prometheus provider.
+func (e *exam) checkServerFlushes(s *server) {
+	n := s.metrics["cnt_fsynctime"]
+	ms, which := s.metrics["sum_fsynctime"]/n, fmt.Sprintf("%.0f", n)
+	if median, ok := s.metrics[`fsynctime{quantile="0.5"}`]; ok && median >= 0 { // NaN on an idle server
+		ms, which = median, "recent"
+	}
+	if n >= flushes && ms > float64(slowFlush.Milliseconds()) && (s.cfg == nil || !e.hasAdvice(adviceSlowDisk)) { // or checkFlush has reported it
+		e.find(warning, "disk", s, "the log's disk is slow: the server's %s flushes took %.0f ms on average", which, ms).
 			advise(adviceSlowDisk)
 	}
 }

@@ -102,6 +102,10 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 		e.checkServer(s)
 	}
 	e.checkEnsemble()
+	for _, s := range e.servers { // last, because a state is often the symptom of another finding
+		e.checkState(s)
+	}
+	e.checkRefusals()
 	e.judgeTrials()
 	if err := ctx.Err(); err != nil { // the findings are then those of failed reads
 		return nil, err
@@ -113,7 +117,6 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 func (o Options) skips(check string) bool { return slices.Contains(o.Skip, check) }
 
 func (e *exam) checkServer(s *server) {
-	e.checkState(s)
 	e.checkID(s)
 	e.checkAddresses(s)
 	if s.cfg != nil {
@@ -124,7 +127,7 @@ func (e *exam) checkServer(s *server) {
 		e.checkFlush(s)
 		e.checkFiles(s)
 	} else {
-		e.unchecked(s, "run paddock doctor with the server's zoo.cfg, on its machine", "config", "ports", "logs")
+		e.unchecked(s, needsConfig, "config", "ports", "logs")
 	}
 	e.checkGivenUp(s)
 	e.checkRoom(s)
@@ -149,6 +152,14 @@ func (s *server) id() (id int64, known bool) {
 		return s.listedAs.ID, true
 	}
 	return 0, false
+}
+
+// String returns what sentences call the server.
+func (s *server) String() string {
+	if id, known := s.id(); known {
+		return label(id)
+	}
+	return s.name
 }
 
 // members returns the server's list of members, or nil.

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
 const (
 	adviceMembers = "Resolve any lineage mismatch first. Give all servers the same server.N lines, and restart them one at a time. " +
 		"Add or remove only one voter in each round, or you risk a split brain."
-	adviceSplitBrain = "Each side may have writes that the other lacks. Back up both with paddock backup, determine which one the clients need, " +
+	adviceSplitBrain = "Each side may have writes that the other lacks. Back up both with " + lineage.BackupCommand + ", determine which one the clients need, " +
 		"and stop the other. Only then move the stopped side's version-2 directories away and correct the server.N lines. " +
 		"See docs/operate/ensembles.md#split-brain."
 	adviceTwoLeaders = "If this persists, it is a split brain. " + adviceSplitBrain
@@ -36,7 +37,6 @@ func (e *exam) checkEnsemble() {
 			advise("Remove it from the connect strings. To make it a member, back up its data, wipe it and give it the server.N lines.")
 	}
 	e.checkCoverage(members)
-	e.compareLists(members)
 	e.compareEpochs(members)
 	for _, s := range members {
 		s.noteCopy(members)
@@ -49,6 +49,7 @@ func (e *exam) checkEnsemble() {
 		e.compareRules(s, members)
 		e.compareMemory(s)
 	}
+	e.compareLists(members)
 }
 
 // checkSingles reports servers that were named together but form no ensemble.
@@ -70,11 +71,6 @@ func hasID(id int64) func(*server) bool {
 
 // checkCoverage names the members that the comparisons lack.
 func (e *exam) checkCoverage(members []*server) {
-	for _, s := range members {
-		if s.members() == nil && s.Mode == "" {
-			e.unchecked(s, "without a leader, only zoo.cfg or the four-letter word diag shows the members", "myid", "addresses", "members")
-		}
-	}
 	i := slices.IndexFunc(members, func(s *server) bool { return s.members() != nil })
 	if i < 0 || len(members) >= len(members[i].members().Members) {
 		return
@@ -99,7 +95,7 @@ func (e *exam) compareSettings(s *server, earlier []*server) {
 	own, known := s.maxBuffer()
 	for _, other := range earlier {
 		if theirs, ok := other.maxBuffer(); known && ok && own != theirs {
-			e.find(warning, "maxbuffer", s, "jute.maxbuffer is %d here and %d on %s", own, theirs, other.name).
+			e.find(warning, "maxbuffer", s, "jute.maxbuffer is %d here and %d on %s", own, theirs, other).
 				advise("Set the larger value everywhere. A member cannot follow a leader whose transactions are too large for it.")
 			return
 		}
@@ -108,8 +104,8 @@ func (e *exam) compareSettings(s *server, earlier []*server) {
 
 // compareLists compares each list with the most common one, and with the server's own file.
 func (e *exam) compareLists(members []*server) {
-	members = slices.DeleteFunc(slices.Clone(members), func(s *server) bool { return s.members() == nil || s.wasReplaced() })
-	if len(members) == 0 {
+	members = slices.DeleteFunc(slices.Clone(members), func(s *server) bool { return s.members() == nil })
+	if len(members) == 0 || e.hasError(nil, "lineage") { // its advice covers the lists
 		return
 	}
 	advice := adviceMembers
@@ -127,7 +123,7 @@ func (e *exam) compareLists(members []*server) {
 	common := slices.MaxFunc(members, func(a, b *server) int { return agreeing(a) - agreeing(b) })
 	for _, s := range members {
 		if diff := e.differences(s.members(), common.members()); diff != "" {
-			e.find(failure, "members", s, "%s has a different membership: %s", common.name, diff).advise(advice)
+			e.find(failure, "members", s, "%s has a different membership: %s", common, diff).advise(advice)
 		}
 		if s.cfg == nil {
 			continue
@@ -165,7 +161,7 @@ func (e *exam) compareEpochs(members []*server) {
 	}
 	epoch := leaders[0].leaderEpoch()
 	for _, s := range leaders[1:] {
-		e.find(failure, "epochs", s, "two leaders: it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0].name, leaders[0].Zxid).
+		e.find(failure, "epochs", s, "two leaders: it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0], leaders[0].Zxid).
 			advise(adviceTwoLeaders)
 	}
 	for _, s := range members {
@@ -174,7 +170,7 @@ func (e *exam) compareEpochs(members []*server) {
 			accepted = s.diag.AcceptedEpoch
 		}
 		if (s.role() == "" || s.Mode == "read-only") && epoch > 0 && accepted > epoch && !s.staysOut() {
-			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0].name, epoch).
+			e.find(failure, "epochs", s, "it has accepted epoch %d, so it cannot follow %s in epoch %d", accepted, leaders[0], epoch).
 				advise("Check that its files belong to this ensemble, and that the other servers have not lost data. " +
 					"It can then join after an election, which a paddock leader triggers automatically.")
 		}
@@ -199,7 +195,7 @@ func (e *exam) compareDigests(s *server, members []*server) {
 		case s.digests[z] == other.digests[z]:
 			agree++
 		default:
-			differ = append(differ, fmt.Sprintf("%s at zxid %s", other.name, z))
+			differ = append(differ, fmt.Sprintf("%s at zxid %s", other, z))
 		}
 	}
 	switch {
@@ -207,7 +203,7 @@ func (e *exam) compareDigests(s *server, members []*server) {
 		e.find(failure, "digests", s, "its data differs from that of %s (digest mismatch)", strings.Join(differ, " and ")).advise(adviceDigests)
 	case agree > 1:
 		s.compared = true
-	case !s.compared && !s.wasRead && len(members) > 1 && s.failed["hash"] == nil:
+	case !s.compared && !s.wasRead && len(members) > 1 && s.failed["hash"] == nil && (s.Mode != "" || !s.up):
 		e.unchecked(s, "no other member has a digest for the same zxid; servers record one every 128 transactions", "digests")
 	}
 }

@@ -74,20 +74,20 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 		for _, s := range e.Servers {
 			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
 		}
-		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}(history of .*\n){4}0 errors, 0 warnings\n$`)
-		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}(history of .*\n){4}not checked \[config, ports, logs\] .*\n0 errors`)
+		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}history of .*\n0 errors, 0 warnings\n$`)
+		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}history of .*\nnot checked \[config, ports, logs\] .*\n0 errors`)
 
 		lost := leader%3 + 1
 		e.Stop(lost)
 		servertest.Await(t, "the leader's notice", func() bool { return e.Server(leader).Local().Health().SyncedFollowers == 1 })
 		const short = "error peers .* only 2 of the 3 voters"
-		c.finds(e.Server(leader).ConfigFile(), fmt.Sprintf("error peers .* election port of server.%d is unreachable", lost), short)
+		c.finds(e.Server(leader).ConfigFile(), fmt.Sprintf("error peers .* election port of server.%d is unreachable", lost))
 		has(t, c.finds(e.Addr(4), short), fmt.Sprintf("nothing is known of server.%d:", lost))
 
 		ln, err := testnet.Listen(t, "127.0.0.1:"+strings.Split(e.Members[lost-1], ":")[1])
 		must(t, err)
 		defer ln.Close()
-		c.finds(e.Server(lost).ConfigFile(), "error ports .* a process is listening on the quorum port", short, "error server .* does not respond")
+		c.finds(e.Server(lost).ConfigFile(), "error ports .* a process is listening on the quorum port")
 	})
 }
 
@@ -126,7 +126,7 @@ func TestServersOwnReasonIsShown(t *testing.T) {
 		e.Start(1)
 		time.Sleep(time.Second)
 		report := newClinic(t, "peers").finds(e.Addr(1), noLeader+".*; server 2: it refuses connections; server 3: it refuses connections")
-		has(t, report, "paddock server recover")
+		has(t, report, "Start those servers")
 	})
 }
 
@@ -137,8 +137,8 @@ func TestMemberListsThatDiffer(t *testing.T) {
 		e.Members, e.Extra = e.Members[:4], "jute.maxbuffer=2000000"
 		e.Start(2)
 		c := newClinic(t, "peers")
-		c.finds(e.Addr(1, 2), "error members "+e.Addr(2)+": .* it has server.5, which this server lacks", noLeader, noLeader,
-			"warning maxbuffer .* 2000000 here and 1048575 on "+e.Addr(1))
+		c.finds(e.Addr(1, 2), "error members "+e.Addr(2)+": .* it has server.5, which this server lacks", noLeader,
+			"warning maxbuffer .* 2000000 here and 1048575 on server.1")
 
 		file := e.Server(1).ConfigFile()
 		write(t, file, strings.Replace(read(t, file), e.Members[2], "server.3=127.0.0.1:1:2", 1))
@@ -178,7 +178,7 @@ func TestEpochAheadOfLeader(t *testing.T) {
 				e.Members = []string{"server.3" + e.Add('p')[8:], e.Add('p'), e.Add('p')}
 				must(t, os.Remove(e.Server(3).ConfigFile()))
 				e.Start(3)
-				newClinic(t, "peers", "members").finds(e.Addr(1, 2, 3), "error epochs "+e.Addr(3)+": it has accepted epoch 70", noLeader)
+				newClinic(t, "peers", "members").finds(e.Addr(1, 2, 3), "error epochs "+e.Addr(3)+": it has accepted epoch 70")
 			}
 		}
 	})
@@ -238,7 +238,7 @@ func TestDigestsThatDiffer(t *testing.T) {
 		for i, s := range e.Servers {
 			must(t, os.CopyFS(filepath.Join(s.DataDir, "version-2"), os.DirFS(histories[min(i, 1)])))
 		}
-		offline(t).finds(files(e), "error digests .*zoo1.cfg: its data differs from that of .*zoo2.cfg .* and .*zoo3.cfg")
+		offline(t).finds(files(e), "error digests .*zoo1.cfg: its data differs from that of server.2 .* and server.3")
 
 		e.Start(2, 3)
 		e.Leader()

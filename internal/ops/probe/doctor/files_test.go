@@ -138,9 +138,9 @@ func TestLostLogs(t *testing.T) {
 		c.finds(s.ConfigFile(), "error logs .* no readable snapshot")
 		s.DataDir = t.TempDir()
 		c.finds(s.ConfigFile(), "error logs .* has no snapshot and no log")
-		has(t, offline(t).finds(s.ConfigFile()), `not checked \[logs\] .* has no data: unless the server is new`)
+		has(t, offline(t).finds(s.ConfigFile()), `not checked .*\[logs\] .* has no data: unless the server is new`)
 		s.DataDir = "elsewhere"
-		has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked \[logs\] .* dataDir is relative`)
+		has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked .*\[logs\] .* dataDir is relative`)
 	})
 }
 
@@ -202,7 +202,7 @@ func TestTreeLeavesMemoryForTheServer(t *testing.T) {
 	dir, c := apachesData(t, "rolled-standalone")
 	c.memory = func() int64 { return 30 << 20 }
 	examine := func(want ...string) {
-		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked \[logs, digests, maxbuffer\] .* too little memory`)
+		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked .*\[logs, digests, maxbuffer\] .* too little memory`)
 	}
 	examine()
 	write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")

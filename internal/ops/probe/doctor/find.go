@@ -46,7 +46,7 @@ func (e *exam) findServers() {
 }
 
 // quietWarnings are parts of the warnings of config.Load that a healthy server has, or that
-// checkAddresses repeats.
+// checkAddresses or noteSettings repeats.
 var quietWarnings = []string{"accepted without effect", "no effect on a standalone server", "ignored JVM flags",
 	"is for clients", "is relative to the working directory", "no other machine can connect"}
 

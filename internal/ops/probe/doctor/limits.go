@@ -69,12 +69,12 @@ func (e *exam) compareRules(s *server, members []*server) {
 			case reported[key] || own[key] == theirs[key]:
 				continue
 			case s.isApache():
-				e.find(warning, "limits", s, "Apache's server does not apply %s, which %s has", key, other.name).
+				e.find(warning, "limits", s, "Apache's server does not apply %s, which %s has", key, other).
 					advise("Its clients are not limited. Take it out of their connect strings, or replace it with paddock.")
 			case own[key] == "":
-				e.find(warning, "limits", s, "it lacks the rule %s, which %s has", key, other.name).advise(adviceRules)
+				e.find(warning, "limits", s, "it lacks the rule %s, which %s has", key, other).advise(adviceRules)
 			case i < slices.Index(members, s):
-				e.find(warning, "limits", s, "its rule %s differs from that of %s", key, other.name).advise(adviceRules)
+				e.find(warning, "limits", s, "its rule %s differs from that of %s", key, other).advise(adviceRules)
 			}
 			reported[key] = true
 		}

@@ -46,7 +46,8 @@ func TestRuleWithoutItsZnode(t *testing.T) {
 func TestRulesBesideApachesServer(t *testing.T) {
 	rule, err := config.ParseLimit("a", "path:/a")
 	must(t, err)
-	cfg := new(config.Config)
+	cfg, err := config.Load(config.Source{File: writeConfig(t, t.TempDir(), "")})
+	must(t, err)
 	cfg.Limits = append(cfg.Limits, rule)
 	apache := &server{name: "apache", cfg: cfg, live: live{up: true, Srvr: words.Srvr{Mode: "follower"}}}
 	e := new(exam)

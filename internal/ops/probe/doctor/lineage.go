@@ -3,9 +3,14 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
 	"paddock/internal/data/storage"
@@ -118,31 +123,44 @@ func (s *server) staysOut() bool { return s.diag != nil && s.diag.Outside != "" 
 // wasReplaced reports whether a member has heard that a recovery has gone on without it.
 func (s *server) wasReplaced() bool { return s.card() != nil && s.card().ReplacedBy != nil }
 
+// survived reports whether s has continued without stale, and can no longer join it.
+func (s *server) survived(stale *server) bool {
+	return s.card() != nil && stale.card() != nil && s.card().ForkedFrom(*stale.card()) && !stale.mayFollow(s)
+}
+
 // compareLineages reports s if it stays out, or would: if more members have another history than
-// its own, or as many.
+// its own, or as many. A failback is reported on one stale server, so that it has one set of recipes.
 func (e *exam) compareLineages(s *server, members []*server) {
-	if s.staysOut() {
-		e.find(failure, "lineage", s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: %s", s.diag.Outside).advise(s.diag.Remedy)
-		return
+	isSurvivor := func(o *server) bool { // if the other side serves, o may just be a stray
+		return slices.ContainsFunc(members, o.survived) && !slices.ContainsFunc(slices.Concat(e.withRole("leader"), e.withRole("follower")), o.survived)
 	}
-	if s.rival != "" {
+	survivor := slices.IndexFunc(members, func(o *server) bool { return o.survived(s) && isSurvivor(o) })
+	switch own := s.card(); {
+	case e.hasAdvice(adviceSplitBrain): // its recipe covers all members
+	case s.rival != "" && !s.staysOut():
 		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).advise(adviceSplitBrain)
-		return
-	}
-	own := s.card()
-	if own == nil {
-		return
-	}
-	if s.wasReplaced() {
+	case isSurvivor(s), survivor >= 0 && e.hasError(nil, "lineage"):
+	case s.staysOut():
+		e.reportConflict(s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: "+s.diag.Outside, s.diag.Remedy)
+	case s.wasReplaced():
 		text, steps := own.ReplacedBy.Explain(*own, false)
-		e.find(failure, "lineage", s, "it will refuse to join its ensemble: %s", text).advise(strings.Join(steps, " "))
-		return
+		e.reportConflict(s, "it will refuse to join its ensemble: "+text, steps...)
+	case survivor >= 0:
+		id, _ := s.id()
+		survivorID, _ := members[survivor].id()
+		text, steps := lineage.ExplainFailback(id, *own, survivorID, *members[survivor].card())
+		e.reportConflict(s, text, steps...)
+	case own != nil:
+		e.compareWithMajority(s, *own, members)
 	}
+}
+
+func (e *exam) compareWithMajority(s *server, own lineage.Card, members []*server) {
 	var apart []*server
 	alike := 0
 	for _, other := range members {
 		switch theirs := other.card(); {
-		case theirs == nil || other.wasReplaced() || (theirs.Blank() && theirs.ID == ""):
+		case theirs == nil || other.wasReplaced() || other.staysOut() || (theirs.Blank() && theirs.ID == ""):
 		case other == s || s.mayFollow(other) || other.mayFollow(s):
 			alike++
 		default:
@@ -152,7 +170,26 @@ func (e *exam) compareLineages(s *server, members []*server) {
 	if len(apart) < max(alike, 1) {
 		return
 	}
-	other := apart[0]
-	e.find(failure, "lineage", s, "lineage (cluster ID) mismatch with %s: %s", other.name, lineage.Conflict(*own, other.name, *other.card())).
-		advise(lineage.Remedies(*own, other.name, *other.card(), len(apart) > alike))
+	name, theirs := apart[0].String(), *apart[0].card()
+	e.reportConflict(s, "lineage (cluster ID) mismatch with "+name+": "+lineage.Conflict(own, name, theirs), lineage.RemedySteps(own, name, theirs, len(apart) > alike)...)
+}
+
+func (e *exam) reportConflict(s *server, problem string, steps ...string) {
+	for _, o := range e.servers {
+		if o != s && o.card() != nil && s.card() != nil && s.card().ID != "" && o.card().ID == s.card().ID && o.mayFollow(s) {
+			problem += fmt.Sprintf("; %s has the same history as %s", o, s)
+		}
+	}
+	e.find(failure, "lineage", s, "%s", s.withNames(problem)).advise(s.withNames(strings.Join(steps, " ")))
+}
+
+// withNames names the servers by ID and host. The doctor may run on another host than s, where
+// "this server" would make the operator wipe the wrong one.
+func (s *server) withNames(text string) string {
+	text = regexp.MustCompile(`[Tt]his (server|one)\b`).ReplaceAllLiteralString(text, s.String())
+	for _, m := range cmp.Or(s.members(), new(quorum.Config)).Members {
+		mention := regexp.MustCompile(fmt.Sprintf(`server[ .]%d\b`, m.ID))
+		text = mention.ReplaceAllLiteralString(text, label(m.ID)+" ("+m.Addrs[0].Host+")")
+	}
+	return text
 }

@@ -34,12 +34,12 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		must(t, err)
 		e.Start(1) // writes its zoo.cfg
 		e.Stop(1)
-		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch with .*zoo2.cfg: this server has data restored")
-		has(t, text, `\n\s+To keep the data of .*zoo2.cfg`)
+		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch with server.2 .*: server.1 .* has data restored")
+		has(t, text, `\n\s+To keep the data of server.2 `)
 
 		e.Start()
 		e.Server(1).Log.Await(t, "stays out")
-		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble .* mismatch: this server has data restored")
+		newClinic(t, "server", "peers").finds(e.Addr(1), "error lineage .*: it stays out of its ensemble .* mismatch: server.1 .* has data restored")
 
 		e.Stop(1)
 		must(t, os.WriteFile(filepath.Join(dir, "version-2", datadir.LineageFile), []byte("?"), 0o600))
@@ -192,4 +192,38 @@ func findsSecondEnsemble(t *testing.T, whitelist string) {
 	e.Stop(3)
 	time.Sleep(time.Minute) // virtual time: the last report of server 3 runs out
 	newClinic(t, "peers").finds(e.Addr(leader))
+}
+
+func TestFailbackIsOneFinding(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options("standaloneEnabled=false"))
+		e.Start()
+		create(t, connect(t, e.Addr(e.Leader())), 1, "/both", 1, 0)
+		time.Sleep(time.Second) // the followers catch up
+		e.Stop(3)
+		create(t, connect(t, e.Addr(e.Leader())), 1, "/stale", 1, 0)
+		e.Kill(1)
+		e.Kill(2)
+		file := e.Server(3).ConfigFile()
+		fullList := read(t, file)
+		write(t, file, strings.NewReplacer(e.Members[0]+"\n", "", e.Members[1]+"\n", "").Replace(fullList))
+		e.Start(3)
+		create(t, connect(t, e.Addr(e.Leader())), 1, "/outage", 1, 0)
+		check := func(c *clinic, targets string) {
+			t.Helper()
+			text := c.finds(targets, "error lineage .* server.3 .* continued without server.1 .* server.2 .* has the same history as server.1")
+			has(t, text, `To keep the data of server.3 \(127.0.0.1\), stop server.1 .* normal choice .* To keep the data of server.1 .* loses every write`)
+		}
+		check(newClinic(t, "server", "peers"), files(e))
+
+		e.Start(1, 2)
+		time.Sleep(time.Minute)
+		check(newClinic(t), files(e))
+
+		e.Stop(3)
+		write(t, file, fullList)
+		e.Start(3)
+		time.Sleep(time.Minute)
+		check(newClinic(t), e.Addr(3, 1, 2))
+	})
 }

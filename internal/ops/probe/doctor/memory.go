@@ -95,7 +95,7 @@ func (e *exam) compareMemory(s *server) {
 		allowed := leader.dataMemory().capacity()
 		if own > 0 && own < allowed-allowed/20 { // machines of one kind differ a little
 			e.find(warning, "memory", s, "it has memory for %.1f MiB of data, less than the %.1f MiB of its leader %s",
-				mebibytes(own), mebibytes(allowed), leader.name).
+				mebibytes(own), mebibytes(allowed), leader).
 				advise("Give all members the same memory, or set memory.dataLimit everywhere to what the smallest can hold. Only the leader refuses writes.")
 		}
 	}

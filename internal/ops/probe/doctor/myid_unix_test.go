@@ -28,3 +28,22 @@ func TestUnreadableMyIDIsNotMissing(t *testing.T) {
 	}
 	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "as the server's user")
 }
+
+// This test must not be parallel either.
+func TestUnwritableDataDirectory(t *testing.T) {
+	dir := t.TempDir()
+	file, files := writeConfig(t, dir, ""), filepath.Join(dir, "version-2")
+	must(t, os.Mkdir(files, 0o555))
+	c := offline(t)
+	c.Skip = nil
+	if os.Geteuid() == 0 {
+		const nobody = 65534
+		must(t, os.Chown(dir, nobody, nobody))
+		has(t, c.finds(file, "error disk .* the owner of dataDir cannot write"), "chown -RH 65534 "+files)
+		must(t, os.Chown(files, nobody, nobody))
+		must(t, os.Chmod(filepath.Dir(dir), 0o755))
+		must(t, syscall.Seteuid(nobody))
+		defer func() { must(t, syscall.Seteuid(0)) }()
+	}
+	c.finds(file, "error disk .* this user cannot write")
+}

@@ -5,6 +5,7 @@ package doctor
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"paddock/internal/consensus/quorum"
 )
@@ -15,6 +16,9 @@ func (e *exam) noteSettings(s *server) {
 	given := func(key string) bool {
 		_, ok := cfg.Given[key]
 		return ok
+	}
+	if len(cfg.IgnoredJVMFlags) > 0 {
+		e.find(note, "config", s, "ignored JVM flags: %s", strings.Join(cfg.IgnoredJVMFlags, " ")).advise("paddock has no JVM. Check that you do not depend on them.")
 	}
 	if cfg.Admin.Enabled && !given("admin.operatorsOnly") {
 		e.find(note, "config", s, "admin.operatorsOnly is not set, so only ACLs protect the admin commands").

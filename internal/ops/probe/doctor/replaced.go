@@ -88,7 +88,7 @@ func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 	if !k.Committed {
 		return
 	}
-	level, how := warning, "For the command that restores it, see the server's log, or run paddock doctor with its zoo.cfg."
+	level, how := warning, "For the command that restores it, see the server's log."
 	if s.cfg != nil {
 		how = "To restore it on all servers, run: " + k.Command()
 	}

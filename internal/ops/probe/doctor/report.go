@@ -42,6 +42,8 @@ type Unchecked struct {
 	Reason string   `json:"reason"`
 }
 
+const needsConfig = "these checks need the server's zoo.cfg, on its host"
+
 // The levels of findings.
 const (
 	failure = "error"   // something fails now, or will at the next start
@@ -75,6 +77,18 @@ func (e *exam) find(level, check string, s *server, format string, args ...any) 
 }
 
 func (f *Finding) advise(advice string) { f.Advice = advice }
+
+// hasError reports whether one of the checks has found an error so far on s, or on any server if s is nil.
+func (e *exam) hasError(s *server, checks ...string) bool {
+	return slices.ContainsFunc(e.report.Findings, func(f Finding) bool {
+		return f.Level == failure && (s == nil || f.Server == s.name) && slices.Contains(checks, f.Check)
+	})
+}
+
+// hasAdvice reports whether an earlier finding has this advice, and so the same cause.
+func (e *exam) hasAdvice(advice string) bool {
+	return slices.ContainsFunc(e.report.Findings, func(f Finding) bool { return f.Advice == advice })
+}
 
 func (e *exam) unchecked(s *server, reason string, checks ...string) {
 	if checks = slices.DeleteFunc(checks, e.skips); len(checks) > 0 {

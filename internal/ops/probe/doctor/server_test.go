@@ -65,7 +65,7 @@ func TestMaxBuffer(t *testing.T) {
 			"warning maxbuffer .* children of /fits0 has 8149 bytes", "warning maxbuffer .* list of ephemeral znodes")
 		_, _, err := client.Get(t.Context(), "/large0")
 		must(t, err)
-		c.finds(s.Addr(), "warning maxbuffer .* largest reply so far .* 90% of jute.maxbuffer")
+		c.finds(s.Addr(), "note maxbuffer .* largest reply so far .* 90% of jute.maxbuffer")
 	})
 }
 

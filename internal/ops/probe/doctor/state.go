@@ -24,28 +24,32 @@ func (s *server) state() string {
 
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
-	reason := "the server serves no clients"
 	cause, remedy, hasRemedy := strings.Cut(s.notReady, ". ")
 	switch {
 	case s.addr == "":
-		reason = "the server has no plain client port: use the flags for TLS"
-		e.unchecked(s, reason, "server")
+		e.unchecked(s, "the server has no plain client port: use the flags for TLS", "memory", "watches", "connections", "library", "server")
+	case !s.up && e.hasError(s, "config", "myid", "ports", "disk", "logs"): // that is the cause
 	case !s.up:
 		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).
 			advise("Start it, and read its log if it stops. If it is running, check the address, the firewall, maxClientCnxns and TLS.")
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
-	case hasRemedy && !s.staysOut(): // compareLineages names that cause
-		e.find(failure, "server", s, "%s", cause).advise(remedy + ".")
+	case s.role() == "" && e.hasError(s, "myid", "addresses", "peers", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
+	case hasRemedy && e.hasAdvice(remedy+"."): // another member has the same problem
+	case hasRemedy:
+		isUp := func(id int64) bool {
+			return slices.ContainsFunc(e.servers, func(o *server) bool { return o.up && hasID(id)(o) })
+		}
+		if s.diag != nil && s.members() != nil && s.members().Quorum(isUp) { // so it is not lost
+			remedy = strings.TrimSuffix(remedy, s.diag.LastResort)
+		}
+		e.find(failure, "server", s, "%s", cause).advise(s.withNames(remedy) + ".")
 	case s.role() == "" || s.Mode == "read-only":
 		e.find(failure, "server", s, "the server is running, but is not in sync with a leader").
 			advise("Fix the other findings, and check that a quorum (majority) of the voters is running. If an election is in progress, try again.")
 	case s.notReady != "" && s.Mode != "": // a leader with leaderServes=no has no mode, and no fault
 		e.find(failure, "server", s, "the server is not ready: %s", s.notReady).advise("If this persists, check its disk and its network.")
-	}
-	if s.Mode == "" {
-		e.unchecked(s, reason, "memory", "watches", "connections", "library")
 	}
 	e.reportFailedWords(s)
 }
@@ -98,16 +102,17 @@ func (e *exam) checkMetrics(s *server) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}
-	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 {
+	explained := e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
+	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 && !explained {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
-			advise("Run paddock doctor with the zoo.cfg of each missing member.")
+			advise("Start the missing members. If they are running, paddock status on their hosts shows why they have not joined.")
 	}
 	open, limit := int64(m["open_file_descriptor_count"]), int64(m["max_file_descriptor_count"])
 	if limit > 0 && near(open, limit) {
 		e.find(warning, "connections", s, "the server has %d open files, and its limit is %d", open, limit).
 			advise("Raise the limit (ulimit -n, LimitNOFILE), or close connections.")
 	}
-	e.checkMeanFlush(s)
+	e.checkServerFlushes(s)
 	e.checkLargest(s)
 }
 
@@ -123,17 +128,16 @@ func (s *server) syncedVotingFollowers() (n float64, known bool) {
 	return n - s.metrics["synced_non_voting_followers"], known
 }
 
-// checkLargest judges the largest packets since the server's start.
+// checkLargest judges the largest packets since the server's start. They are notes, because they outlast the fix.
 func (e *exam) checkLargest(s *server) {
-	const advice = adviceSize + " The word srst resets this figure."
 	limit, known := s.maxBuffer()
 	// Members accept twice the limit from each other.
 	if !known && slices.ContainsFunc(e.servers, func(o *server) bool { return o.MaxProposal > 2*limit }) {
 		e.unchecked(s, "jute.maxbuffer seems to be raised, and is unknown without the server's zoo.cfg", "maxbuffer")
 		return
 	}
-	e.checkSize(s, "the largest reply so far", int64(s.metrics["max_client_response_size"]), advice)
-	e.checkSize(s, "the largest transaction so far", s.MaxProposal, advice)
+	e.checkSize(note, s, "the largest reply so far", int64(s.metrics["max_client_response_size"]))
+	e.checkSize(note, s, "the largest transaction so far", s.MaxProposal)
 }
 
 // near reports whether n has reached 80 % of a limit.
@@ -153,14 +157,13 @@ func (s *server) maxBuffer() (limit int64, known bool) {
 const adviceSize = "Make it smaller, or raise jute.maxbuffer on all servers and clients. A larger packet ends the connection."
 
 // checkSize reports something that must fit in one packet and nearly fills it.
-func (e *exam) checkSize(s *server, what string, size int64, advice string) {
+func (e *exam) checkSize(level string, s *server, what string, size int64) {
 	limit, known := s.maxBuffer()
 	name := "jute.maxbuffer"
 	if !known {
 		name = "the default " + name
 	}
 	if near(size, limit) {
-		e.find(warning, "maxbuffer", s, "%s has %d bytes, %d%% of %s", what, size, 100*size/limit, name).
-			advise(advice)
+		e.find(level, "maxbuffer", s, "%s has %d bytes, %d%% of %s", what, size, 100*size/limit, name).advise(adviceSize)
 	}
 }

@@ -15,9 +15,7 @@ func (e *exam) checkClock(s *server) {
 	switch c := s.clock; {
 	case s.clockErr != nil:
 		e.unchecked(s, s.clockErr.Error(), "clock")
-	case c == nil && s.Mode == "" && s.cfg == nil:
-		e.unchecked(s, "the server does not report its time", "clock")
-	case c == nil: // it is this machine's clock, or reportFailedWords gives the reason
+	case c == nil: // the server does not serve, or reportFailedWords gives the reason
 	case c.least > maxClockOffset:
 		e.find(warning, "clock", s, "its clock is %v ahead of this machine's", c.least.Round(time.Second)).advise(adviceClock)
 	case c.most < -maxClockOffset:

@@ -98,16 +98,16 @@ func (e *exam) checkZnodes(s *server, v tree.View) {
 		v.Children(r, func(child tree.Ref) { todo = append(todo, child) })
 	}
 	path := func(r tree.Ref) string { return cmp.Or(v.Path(r), "/") }
-	e.checkSize(s, "the data of "+path(data.key), data.value, adviceSize)
-	e.checkSize(s, "the list of the children of "+path(children.key), children.value, adviceSize)
+	e.checkSize(warning, s, "the data of "+path(data.key), data.value)
+	e.checkSize(warning, s, "the list of the children of "+path(children.key), children.value)
 
 	var ephemerals highest[int64] // the transaction that ends a session lists them
 	for _, session := range v.EphemeralOwners() {
 		ephemerals.add(session, v.EphemeralBytes(session))
 	}
 	if ephemerals.value > 0 { // the id is left out, because it is enough to take over the session
-		e.checkSize(s, "one session's list of ephemeral znodes, such as "+path(v.EphemeralRefs(ephemerals.key)[0])+",",
-			ephemerals.value, adviceSize)
+		e.checkSize(warning, s, "one session's list of ephemeral znodes, such as "+path(v.EphemeralRefs(ephemerals.key)[0])+",",
+			ephemerals.value)
 	}
 	if ahead := time.UnixMilli(changed.value).Sub(e.now()); ahead > maxClockOffset {
 		e.find(warning, "clock", s, "%s was changed %v in the future: this clock is behind, or a leader's was ahead",

@@ -36,9 +36,10 @@ func TestAnswersOfApache(t *testing.T) {
 	answering(t, apachesAnswers(t)).finds("zk2:2181")
 	for _, tt := range []struct{ name, word, old, new, want string }{
 		{"no server", "srvr", "Mode", "HTTP", "error server .* not a client port"},
-		{"large proposal", "srvr", "48/103", "48/1000000", "warning maxbuffer .* 95% of the default jute.maxbuffer"},
+		{"large proposal", "srvr", "48/103", "48/1000000", "note maxbuffer .* 95% of the default jute.maxbuffer"},
 		{"wildcard", "conf", "127.0.0.2", "0.0.0.0", "warning addresses .* own line server.2"},
 		{"slow", "mntr", "sum_fsynctime\t330", "sum_fsynctime\t81400", "warning disk .* 407 flushes took 200 ms"},
+		{"recently slow", "mntr", "sum_fsynctime\t330", "sum_fsynctime\t330\nzk_fsynctime{quantile=\"0.5\"}\t700.0", "warning disk .* recent flushes took 700 ms"},
 		{"files", "mntr", "\t67", "\t19000", "warning connections .* 19000 open files"},
 		{"follower lost", "mntr", "followers\t2", "followers\t1", "error peers .* 2 of the 3"},
 		{"mismatch", "mntr", "mismatches_count\t0", "mismatches_count\t4", "error digests .* after 4 transactions"},
@@ -58,7 +59,7 @@ func TestRaisedMaxBufferOfApache(t *testing.T) {
 	answers := apachesAnswers(t)
 	answers["srvr"] = strings.Replace(answers["srvr"], "48/103", "48/3000000", 1)
 	answers["mntr"] += "\nzk_max_client_response_size\t3000000"
-	has(t, answering(t, answers).finds("zk2:2181"), `not checked \[maxbuffer\] .* seems to be raised`)
+	has(t, answering(t, answers).finds("zk2:2181"), `not checked .*\[maxbuffer\] .* seems to be raised`)
 }
 
 func TestClientsInDiag(t *testing.T) {

@@ -23,12 +23,12 @@ func (e *exam) compareZnodes(trial, voter *server) {
 	path, differs := errors.AsType[differingZnode](err)
 	switch {
 	case differs:
-		e.find(failure, "digests", voter, "its znode %s differs from that of %s", string(path), trial.name).advise(adviceDigests)
+		e.find(failure, "digests", voter, "its znode %s differs from that of %s", string(path), trial).advise(adviceDigests)
 	case err != nil:
 		e.unchecked(voter, "its znodes could not be compared: "+err.Error(), "digests")
 	case closed > 0:
 		e.unchecked(voter, fmt.Sprintf("ACLs hide %s and all below from the doctor; the rest is as on %s",
-			count(closed, "znode"), trial.name), "digests")
+			count(closed, "znode"), trial), "digests")
 	default:
 		trial.compared, voter.compared = true, true
 	}

@@ -93,27 +93,30 @@ func (c Client) markRivals(ctx context.Context, all []Status, answers []Srvr) {
 		}
 		s := &all[leaders[i]]
 		s.State = NotReady
-		s.Reason = fmt.Sprintf("split brain: %s is also a leader, %s. Stop one side, and run paddock doctor", all[leaders[rival]].Addr, why)
+		s.Reason = fmt.Sprintf("split brain: %s is also a leader, %s. Stop one side, and back up both before you wipe either", all[leaders[rival]].Addr, why)
 	}
 }
 
 // markAlarms makes the members not ready that hear a second ensemble themselves. They say so only in lnge, since
-// a failed readiness probe would take both sides from their clients.
+// a failed readiness probe would take both sides from their clients. It also collects the warnings.
 func (c Client) markAlarms(ctx context.Context, all []Status, answers []Srvr) {
 	InParallel(len(all), func(i int) {
 		s := &all[i]
-		if s.State != Ready || !answers[i].Paddock || s.Mode == "standalone" {
+		if s.State != Ready || !answers[i].Paddock {
 			return
 		}
-		if rival := c.SecondEnsemble(ctx, s.Addr); rival != "" {
+		var rival string
+		rival, s.Warning = c.Alarms(ctx, s.Addr)
+		if rival != "" {
 			s.State = NotReady
 			s.Reason = "a second ensemble serves beside it (split brain): " + rival
 		}
 	})
 }
 
-// SecondEnsemble returns a member's alarm about a second ensemble, with the remedy, or "". No whitelist hides it.
-func (c Client) SecondEnsemble(ctx context.Context, addr string) string {
+// Alarms returns a server's alarm about a second ensemble, with the remedy, and its warning. Each may be "". No whitelist hides them.
+func (c Client) Alarms(ctx context.Context, addr string) (secondEnsemble, warning string) {
 	text, _ := c.Ask(ctx, addr, "lnge") // an earlier version raises no alarm
-	return Pairs(text, "\n", ": ")["Second ensemble"]
+	fields := Pairs(text, "\n", ": ")
+	return fields["Second ensemble"], fields["Warning"]
 }

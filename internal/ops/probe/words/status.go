@@ -16,11 +16,12 @@ const (
 
 // A Status says whether a server is ready.
 type Status struct {
-	Addr   string `json:"address"`
-	State  string `json:"state"`
-	Mode   string `json:"mode,omitempty"`
-	Zxid   string `json:"zxid,omitempty"`
-	Reason string `json:"reason,omitempty"` // why it is not ready
+	Addr    string `json:"address"`
+	State   string `json:"state"`
+	Mode    string `json:"mode,omitempty"`
+	Zxid    string `json:"zxid,omitempty"`
+	Reason  string `json:"reason,omitempty"`  // why it is not ready
+	Warning string `json:"warning,omitempty"` // what fails although it is ready
 }
 
 // Status asks the servers at the same time, with words that every whitelist allows.
