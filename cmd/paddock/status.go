@@ -11,15 +11,18 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 )
 
 func readinessCommand() *cobra.Command {
 	var ask askFlags
+	var wait time.Duration
+	notReady := func(s words.Status) bool { return s.State != words.Ready }
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
 		Short: "print whether servers are ready",
 		Long: `Print one line per server (default 127.0.0.1:2181): its address, state (ready,
-not-ready or down), mode, zxid, and the reason if it is not ready. The command needs
+not-ready or down), mode, zxid, and any reason or warning. The command needs
 no session or whitelist entry. In a split brain, including one between an ensemble
 and its recovered successor, both leaders are reported as not ready.
 
@@ -31,14 +34,20 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 			if err != nil {
 				return &exitError{2, err}
 			}
+			deadline := time.Now().Add(wait)
 			all := ask.Status(cmd.Context(), addrs)
+			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && cmd.Context().Err() == nil {
+				time.Sleep(100 * time.Millisecond)
+				all = ask.Status(cmd.Context(), addrs)
+			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
-			if err == nil && slices.ContainsFunc(all, func(s words.Status) bool { return s.State != words.Ready }) {
+			if err == nil && slices.ContainsFunc(all, notReady) {
 				return errors.New("") // the lines say why
 			}
 			return err
 		},
 	}
 	ask.define(cmd, 3*time.Second)
+	cmd.Flags().Var((*dial.Timeout)(&wait), "wait", "retry until all servers are ready, for up to this `TIME`, such as 1m")
 	return cmd
 }

@@ -116,7 +116,7 @@ func (tr *trial) shell(script string) (string, error) {
 	return string(out), err
 }
 
-// followPage runs the page's commands as one session. As a reader would, it repeats paddock status until that succeeds.
+// followPage runs the page's commands as one session.
 func (tr *trial) followPage() {
 	tr.t.Helper()
 	tr.copyMembersFile()
@@ -124,9 +124,6 @@ func (tr *trial) followPage() {
 	steps := tr.printedSteps()
 	var script strings.Builder
 	for _, step := range steps {
-		if strings.HasPrefix(step.command, "paddock status") {
-			fmt.Fprintf(&script, "until %s &>/dev/null || [ $SECONDS -gt %.0f ]; do sleep 0.1; done\n", step.command, patience.Seconds())
-		}
 		fmt.Fprintf(&script, "%s\necho %s", step.command, mark)
 	}
 	out, err := tr.shell(script.String())
@@ -148,7 +145,8 @@ func (tr *trial) followPage() {
 // noDigestIsUnchecked allows only that the doctor asks for a longer whitelist on Apache's servers.
 func (tr *trial) noDigestIsUnchecked(report string) {
 	tr.t.Helper()
-	for _, line := range regexp.MustCompile(`(?m)^not checked \[.*digests.*`).FindAllString(report, -1) {
+	_, unchecked, _ := strings.Cut(report, "\nnot checked ")
+	for _, line := range regexp.MustCompile(`\[[^]]*digests[^;\n]*`).FindAllString(unchecked, -1) {
 		if strings.Contains(line, "trial.cfg") || !strings.HasSuffix(line, "to 4lw.commands.whitelist") {
 			tr.t.Errorf("the doctor says: %s", line)
 		}

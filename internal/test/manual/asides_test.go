@@ -73,7 +73,7 @@ zk1$ paddock restore --from /var/backups/paddock --to /etc/zookeeper/zoo.cfg
 paddock: warning: this replaces an earlier restore…
 restored=…
 zk1,zk2$ systemctl start paddock
-zk1$ paddock status
+zk1$ paddock status --wait 1m
 …  ready  leader  …
 zk3$ systemctl start paddock`)
 }
@@ -84,14 +84,14 @@ func handOverBeforeRestore(d *drill) {
 	d.write().lost = true
 	d.follow("Wipe or replace a failed server")
 	d.do(`zk2$ systemctl stop paddock
-zk3$ paddock status
+zk3$ paddock status --wait 1m
 …  ready  leader  …
 zk2$ systemctl start paddock
-zk2$ paddock status
+zk2$ paddock status --wait 1m
 …  ready  follower  …
 zk3$ paddock handover localhost:2181
 handed over: …
-zk2$ paddock status
+zk2$ paddock status --wait 1m
 …  ready  leader  …
 zk2$ paddock restore --from /etc/zookeeper/zoo.cfg --at BEFORE --admin localhost:8080
 …

@@ -73,12 +73,12 @@ func (d *drill) configure(lines string, hosts ...int) {
 // startHosts starts the ensemble of docs/operate/production.md in an order that makes zk2 the leader.
 func (d *drill) startHosts() {
 	if d.inImage {
-		d.do("$ docker compose up -d\nzk1,zk2,zk3$ paddock status\n…  ready  …")
+		d.do("$ docker compose up -d\nzk1,zk2,zk3$ paddock status --wait 1m\n…  ready  …")
 		return
 	}
 	d.configure("", 1, 2, 3)
 	d.do(`zk1,zk2$ systemctl start paddock
-zk2$ paddock status
+zk2$ paddock status --wait 1m
 …  ready  leader  …
 zk3$ systemctl start paddock`)
 }
@@ -140,7 +140,7 @@ func (d *drill) take(host int, st step, mayFail bool) error {
 		}
 	}
 	st.output = strings.Replace(st.output, unknown, printedZxid.ReplaceAllString(unknown, "0x…"), 1)
-	if st.text == "paddock status" {
+	if localStatus.MatchString(st.text) {
 		st.text += " localhost:2181"
 	}
 	switch {

@@ -167,14 +167,15 @@ func (s *shell) take(st step, mayFail bool) error {
 }
 
 var (
-	query      = regexp.MustCompile(`^(ask|grep|(docker compose exec \w+ )?paddock status)\b`)
-	background = regexp.MustCompile(`&( +#.*)?$`)
+	query       = regexp.MustCompile(`^(ask|grep|(docker compose exec \w+ )?paddock status)\b`)
+	localStatus = regexp.MustCompile(`^paddock status( --wait \w+)?$`)
+	background  = regexp.MustCompile(`&( +#.*)?$`)
 )
 
 // await runs a command and returns its output. As a reader would, it waits for a
 // command in the background to print what the page shows, and repeats a query until it does.
 func (s *shell) await(command string, expected func(string) bool) string {
-	repeat := query.MatchString(command)
+	repeat := query.MatchString(command) && !strings.Contains(command, " --wait ")
 	wait := repeat || background.MatchString(command)
 	s.run(command)
 	deadline, poll := time.Now().Add(time.Minute), time.Tick(20*time.Millisecond)

@@ -6,7 +6,7 @@
 //
 // A few pages need more than that:
 //
-//   - A command that begins with ask, grep or paddock status is repeated until its output matches.
+//   - A command that begins with ask, grep or paddock status is repeated until its output matches, unless it has --wait.
 //   - The ports 218x, 2199x, 2299x, 2399x, 2888, 3888, 7000, 808x and 9998, and the default ports, are
 //     replaced with free ones. The host zkN.example.com becomes 127.0.0.N.
 //   - The README and the Chinese page rely on the default ports, so they get a network namespace instead.

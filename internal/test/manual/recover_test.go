@@ -254,7 +254,7 @@ func bringSiteBack(d *drill, heading string) {
 	d.followWhileWriting(heading)
 	d.do("$ paddock get --from /var/backups/lost-site " + stranded + "\n" + stranded)
 	// The first site must vote again.
-	d.do("zk1,zk2,zk3,zk4,zk5$ paddock status\n…  ready  …\n$ crash 4 5")
+	d.do("zk1,zk2,zk3,zk4,zk5$ paddock status --wait 1m\n…  ready  …\n$ crash 4 5")
 	d.hosts = []int{1, 2, 3}
 }
 
@@ -312,7 +312,7 @@ func TestFailbackInContainers(t *testing.T) {
 	d.do(`$ docker compose stop zoo1
 $ rm zk1/alone zk1/conf/zoo.cfg
 $ docker compose start zoo1
-zk1$ paddock status
+zk1$ paddock status --wait 1m
 …  ready  leader  …
 $ docker compose up -d
 zk2,zk3$ paddock status

@@ -115,7 +115,7 @@ func (s *shell) adapt(command string) string {
 		return command
 	}
 	command = defaultServer.ReplaceAllString(command, "paddock server --port 2181$1")
-	if command == "paddock status" {
+	if localStatus.MatchString(command) {
 		command += " 127.0.0.1:2181"
 	}
 	if strings.HasPrefix(command, "paddock admin ") && !strings.Contains(command, "--admin") {
