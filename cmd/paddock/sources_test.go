@@ -32,6 +32,8 @@ func TestBackupFindsTheServerByItsDirectory(t *testing.T) {
 
 	must(t, errors.Join(s.Stop(), s.Start()))
 	write("/b")
+	s.LosesFiles = true
+	must(t, os.Mkdir(filepath.Join(logDir, "version-2", ".writable"), 0o755)) // makes the server's repair fail
 	must(t, os.Remove(filepath.Join(logDir, "version-2", "log.4")))
 	for _, from := range []string{s.DataDir, s.ConfigFile()} {
 		wantPast(t, from, "backup "+dir, 1, "*lack the server's last transaction, 0x6*")

@@ -70,7 +70,7 @@ func (w *Watcher) end(c Call) {
 	defer w.mu.Unlock()
 	i := slices.Index(w.calls, c)
 	w.calls = slices.Delete(w.calls, i, i+1)
-	if time.Until(w.due) > w.limit { // for the next warning of a long call
+	if i == 0 && time.Until(w.due) > w.limit { // for the next warning of a long call
 		w.set(w.limit)
 	}
 }
