@@ -28,6 +28,9 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 	type use struct{ command, value string }
 	first := map[string]use{}
 	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
+		if cmd.Name() == "keep-members" && f.Name == "wait" { // released as a switch, unlike status --wait TIME
+			return
+		}
 		same := func(what, value string) {
 			here := use{cmd.CommandPath(), value}
 			if there, ok := first[f.Name+what]; !ok {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
@@ -11,7 +12,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/ops/probe/words"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/sys/duration"
 )
 
 func readinessCommand() *cobra.Command {
@@ -36,9 +37,8 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 			}
 			deadline := time.Now().Add(wait)
 			all := ask.Status(cmd.Context(), addrs)
-			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && cmd.Context().Err() == nil {
-				time.Sleep(100 * time.Millisecond)
-				all = ask.Status(cmd.Context(), addrs)
+			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), 100*time.Millisecond) {
+				all = ask.Status(context.WithoutCancel(cmd.Context()), addrs) // Ctrl-C must not make servers look down
 			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
 			if err == nil && slices.ContainsFunc(all, notReady) {
@@ -48,6 +48,6 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 		},
 	}
 	ask.define(cmd, 3*time.Second)
-	cmd.Flags().Var((*dial.Timeout)(&wait), "wait", "retry until all servers are ready, for up to this `TIME`, such as 1m")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until all servers are ready, for up to this `TIME`, such as 1m")
 	return cmd
 }

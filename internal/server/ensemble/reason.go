@@ -124,7 +124,7 @@ func (n *node) offerRecovery(missing []Missing, last proto.Zxid) string {
 	if last == 0 && n.opt.State.Managed == nil || n.isQuorumWithout(silent) { // a container can also recover from a backup
 		return ""
 	}
-	const onlyIf = ". Only if they are permanently lost, "
+	const onlyIf = ". Only if they are permanently lost, along with any writes that only they have, "
 	if n.opt.State.Managed != nil {
 		return onlyIf + `run "paddock container recover"`
 	}
@@ -132,7 +132,7 @@ func (n *node) offerRecovery(missing []Missing, last proto.Zxid) string {
 	for _, m := range silent {
 		gone = append(gone, fmt.Sprint(m.Sid))
 	}
-	return onlyIf + fmt.Sprintf(`stop each survivor, remove the lost servers from its server list and run "paddock server recover %s --gone %s"`,
+	return onlyIf + fmt.Sprintf(`stop each survivor, remove the lost servers from its server list, set standaloneEnabled=false and run "paddock server recover %s --gone %s"`,
 		lineage.UsualConfig, strings.Join(gone, ","))
 }
 

@@ -115,7 +115,7 @@ var refusalTexts = map[usage.RefusalKind]struct{ what, advice string }{
 	usage.AheadOfLeader: {"clients that have seen a later zxid than its own, so data may be lost",
 		"Check the data first: look for a wiped or unmounted dataDir, a restore, or clients of another ensemble. " +
 			"Put missing data back before you restart the clients, or they will continue without it."},
-	usage.AheadOfFollower: {"clients that have seen a later zxid", "This is normal while it catches up. If the leader refuses them too, check the data first."},
+	usage.AheadOfFollower: {"clients that have seen a later zxid", "This is harmless if the server was only catching up. If that zxid is far ahead, data may be lost: check the data first."},
 	usage.Oversized:       {"requests larger than jute.maxbuffer", "Send less data, or raise jute.maxbuffer on all servers and clients."},
 	usage.Plaintext:       {"plaintext connections to its TLS port", "Enable TLS in that client, or give it the plaintext port."},
 	usage.FailedLogin:     {"logins", "Check that client's credentials, or its certificate and trust store. The server's log has the error."},
@@ -143,7 +143,7 @@ func (e *exam) checkRefusals() {
 		if kind == usage.AheadOfLeader && age < 10*time.Minute {
 			level = warning
 		}
-		e.find(level, "connections", latest, "refused %s (%s, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
+		e.find(level, "connections", latest, "refused %s (%s in total, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
 			age.Round(time.Second), strings.TrimSuffix(r.Addr+": "+r.Detail, ": ")).advise(refusalTexts[kind].advice)
 	}
 }

@@ -103,7 +103,7 @@ func (e *exam) checkFlush(s *server) {
 		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or run paddock doctor as the server's user: "+err.Error(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
-			advise("Free up disk space, remount the disk read-write, or replace it.")
+			advise("Free up disk space, remount the disk read-write, or replace it. Then start the server if it is down.")
 	case median > slowFlush:
 		e.find(warning, "disk", s, "the disk of %s is slow: a flush takes %v", s.cfg.DataLogDir, median.Round(time.Millisecond)).
 			advise(adviceSlowDisk)

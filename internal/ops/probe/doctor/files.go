@@ -32,7 +32,7 @@ type stored struct {
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
 		return "First check with paddock status that the other voters have a leader and are ready without this one. " +
-			"Then stop this server, move its version-2 directories away and start it again to resync from the leader."
+			"If not, start them and leave this server's files alone. Only then stop this server, move its version-2 directories away and start it again to resync from the leader."
 	}
 	return "If the server is still running, do not stop it: it restores deleted files by itself, and paddock admin snapshot replaces damaged ones. " +
 		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help."

@@ -44,7 +44,7 @@ func TestClientWithALaterZxid(t *testing.T) {
 		sendHandshake(t, e.Addr(leader), ahead)
 		e.Server(leader).Log.Await(t, "check the data first")
 		time.Sleep(9 * time.Minute)
-		has(t, c.finds(e.Addr(), `warning connections .* data may be lost \(2 times, last 9m0s ago from 127.0.0.1: .*0x500000123`), "Check the data first")
+		has(t, c.finds(e.Addr(), `warning connections .* data may be lost \(2 times in total, last 9m0s ago from 127.0.0.1: .*0x500000123`), "Check the data first")
 		time.Sleep(time.Minute)
 		c.finds(e.Addr(), "note connections .* data may be lost")
 	})
@@ -58,7 +58,7 @@ func TestRefusedClientsAreNotes(t *testing.T) {
 	}{
 		"oversized": {"jute.maxbuffer=10000", func(t *testing.T, _ *servertest.Server, c *zk.Client) {
 			c.Create(t.Context(), "/secret", make([]byte, 20000), zk.OpenACL, 0)
-		}, `larger than jute.maxbuffer \(1 time, .* from 127.0.0.1: 200.. bytes`},
+		}, `larger than jute.maxbuffer \(1 time in total, .* from 127.0.0.1: 200.. bytes`},
 		"login": {"", func(t *testing.T, _ *servertest.Server, c *zk.Client) {
 			c.AddAuth(t.Context(), "secret", []byte("secret"))
 		}, `refused logins \(1 time`},
@@ -95,7 +95,7 @@ func TestHardQuotaOfAForwardedWrite(t *testing.T) {
 		for range 3 {
 			client.Create(t.Context(), "/team0/a", nil, zk.OpenACL, 0)
 		}
-		newClinic(t).finds(e.Addr(), `note connections .* hard quota \(3 times, last 0s ago from 127.0.0.1\)$`)
+		newClinic(t).finds(e.Addr(), `note connections .* hard quota \(3 times in total, last 0s ago from 127.0.0.1\)$`)
 		if lines := e.Server(leader).Log.Lines("hard quota", "path=/team0", "countLimit=1"); len(lines) != 1 {
 			t.Errorf("the log has %q", lines)
 		}
