@@ -32,7 +32,8 @@ in a single transaction if it fits. It never deletes znodes.
 
 With --values, it also reverts changed znodes to their previous values, unless they were
 changed again after --until or by another session. --acls does the same for ACLs, including
-those of ephemeral znodes that still exist. Without these flags, nothing is overwritten.
+those of ephemeral znodes that still exist; on its own, it restores no deleted znodes.
+Without these flags, nothing is overwritten.
 
 Reverting an application's own changes can make it repeat finished commands. If the changes
 come from several sessions, choose with -i or --session. Otherwise the command lists the
@@ -55,7 +56,7 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b; separate several with commas", w.setSessions)
 	var kinds undo.Kinds
 	f.BoolVar(&kinds.Values, "values", false, "also revert changed values")
-	f.BoolVar(&kinds.ACLs, "acls", false, "also revert changed ACLs")
+	f.BoolVar(&kinds.ACLs, "acls", false, "revert changed ACLs")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
 			return errors.New("usage: " + cmd.UseLine())

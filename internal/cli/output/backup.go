@@ -89,9 +89,7 @@ func Chain(w io.Writer, json bool, path string) error {
 // RestorePlan describes a restore of the whole tree before the user confirms it.
 func RestorePlan(w io.Writer, plan backup.Restore, expireSessions bool) {
 	fmt.Fprintf(w, "Planned for %s: restore all data to %s\n", plan.Target, plan.Point)
-	if plan.GivenUp > 0 { // 0 may only mean that the files end there
-		fmt.Fprintf(w, "Transactions to discard: at least %d\n", plan.GivenUp)
-	}
+	fmt.Fprintf(w, "Transactions to discard: at least %d, plus any written from now on\n", plan.GivenUp)
 	verb := "restore"
 	if expireSessions {
 		verb = "omit"

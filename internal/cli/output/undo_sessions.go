@@ -48,10 +48,13 @@ func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]an
 		by := authors(int64(s.ID), s.Last.Zxid)
 		objects = append(objects, map[string]any{
 			"session": s.ID.String(), "user": by.User, "address": by.Address,
-			"deletions": s.Deleted, "valueChanges": s.Set, "aclChanges": s.ACLs, "ephemerals": s.Ephemeral,
+			"deletions": s.Deleted, "valueChanges": s.Set, "ephemerals": s.Ephemeral,
 			"first": past.Stamp(s.First.Time.UnixMilli()), "last": past.Stamp(s.Last.Time.UnixMilli()),
 			"paths": s.Paths, "morePaths": s.MorePaths,
 		})
+		if s.ACLs > 0 {
+			objects[len(objects)-1]["aclChanges"] = s.ACLs
+		}
 	}
 	return objects
 }

@@ -54,7 +54,7 @@ func (k ReplacedData) Command() string {
 	if strings.ContainsAny(from, " \t'\"$&;|<>()*?[]#`") {
 		from = "'" + strings.ReplaceAll(from, "'", `'\''`) + "'"
 	}
-	return "paddock restore --from " + from + " --admin HOST:PORT,..."
+	return "paddock restore --from " + from + " --admin HOST:PORT,... --expire-sessions"
 }
 
 // Source returns the value of --from that reads k.

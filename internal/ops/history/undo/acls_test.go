@@ -58,11 +58,12 @@ func TestUndoOfACLs(t *testing.T) {
 		s.do(setACL(r+"/between", wrongACL))
 
 		s.apply(s.changedACLs(since, s.c.SessionID()), Options{}, warnACLChanged+": "+r+"/fixed")
+		delete(want, "/deleted")
 		for name, list := range want {
 			s.expectACL(r+name, list)
 		}
 		s.expect(r+"/written", "new", 1)
-		s.expectChildren(r, "between", "copied", "deleted", "fixed", "lock", "recreated", "twice", "written")
+		s.expectChildren(r, "between", "copied", "fixed", "lock", "recreated", "twice", "written")
 
 		_, err := NewPlan(s.ctx, s.c, s.changedACLs(since, s.c.SessionID()), Options{})
 		s.expectError(err, "has replaced the ACL")

@@ -55,7 +55,8 @@ var ErrNothingDeleted = errors.New("no client deleted a persistent znode")
 // ErrNothingChanged is ErrNothingDeleted for a search that includes values.
 var ErrNothingChanged = fmt.Errorf("%w or changed its value", ErrNothingDeleted)
 
-// Kinds are the changes to revert besides deletions. See edit and aclEdit.
+// Kinds are the changes to revert besides deletions. ACLs alone excludes deletions, so that a running
+// application does not get its finished jobs back. See edit and aclEdit.
 type Kinds struct{ Values, ACLs bool }
 
 // Find returns the znodes that clients deleted, each as it was before its last selected deletion, and the other changes of the given kinds.
@@ -70,6 +71,9 @@ func Find(ctx context.Context, files *past.Files, q past.Query, kinds Kinds, ses
 	}
 	if kinds.ACLs {
 		s.aclEdits, s.nothing = map[string]*aclEdit{}, fmt.Errorf("%w or changed an ACL", s.nothing)
+	}
+	if kinds == (Kinds{ACLs: true}) {
+		s.nothing = errors.New("no client changed an ACL")
 	}
 	return s.target(ctx)
 }
@@ -135,7 +139,8 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 		if selected {
 			s.noteLost(c)
 		}
-		deleted := selected && z != nil && c.Op == change.Delete
+		onlyACLs := s.aclEdits != nil && s.edits == nil
+		deleted := selected && !onlyACLs && z != nil && c.Op == change.Delete
 		if deleted {
 			s.found[z.path] = z
 			s.changes.touch(c.Session, z, c.Point).deleted++
