@@ -187,7 +187,7 @@ func TestReviewOfAFullRestore(t *testing.T) {
 	}{
 		"no flag":   {"", "", "sessions=2", "/app/live", true, true},
 		"confirmed": {"-i --expire-sessions", "y\n", "sessions=0", "to omit: 2\n  /app/live\n  /app/lock\n", false, true},
-		"declined":  {"-i", "n\n", "", "at least 3\nEphemeral znodes to restore: 2", true, false},
+		"declined":  {"-i", "n\n", "", "at least 3, plus any written from now on\nEphemeral znodes to restore: 2", true, false},
 		"a dry run": {"-i -n --expire-sessions", "", "would_restore", "all data to BEFORE", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
