@@ -19,7 +19,6 @@ var summary = []panel{
 	{"Start with an empty directory", 1, startup.name, "start to first read"},
 	{"Memory for a million znodes of 100 bytes", 1, million.name, "memory"},
 	{"Restart with those znodes after `kill -9`", 1, million.name, "restart after kill -9"},
-	{"Pause in writes when the leader of three is killed", ensembleSize, failover(10_000).name, "first write"},
 }
 
 // writeSummary writes those rows of summary that were measured.

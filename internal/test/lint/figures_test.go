@@ -13,7 +13,7 @@ import (
 const figuresPage = "docs/reference/performance.md"
 
 // quotedFigures begin the rows of the page's first table that the README repeats.
-var quotedFigures = []string{"Reads per second", "Writes per second", "Start with", "Memory for", "Pause in writes"}
+var quotedFigures = []string{"Reads per second", "Writes per second", "Pipelined writes per second, three servers", "Start with", "Memory for"}
 
 // The README quotes the page of figures, with the versions that were measured.
 func TestQuoteOfFiguresIsUpToDate(t *testing.T) {
@@ -42,11 +42,13 @@ func quoteFigures(t *testing.T, page string) string {
 		return m
 	}
 	var b strings.Builder
-	versions := find("`bench/run table`, with (paddock [\\d.]*\\d), Apache ZooKeeper ([\\d.]*\\d) .*and (etcd [\\d.]*\\d)")
+	versions := find("bench/run table`, with (paddock [\\d.]*\\d), Apache ZooKeeper ([\\d.]*\\d) .*and (etcd [\\d.]*\\d)")
 	fmt.Fprintf(&b, "\n| | %s | Apache %s | %s |\n|---|--:|--:|--:|\n", versions[1], versions[2], versions[3])
 	for _, label := range quotedFigures {
 		fmt.Fprintln(&b, find(`(?m)^\| ` + label + `.*`)[0])
 	}
+	killed := find(`\| Process killed \(SIGKILL\) \| (\S+ s) \| \S+ s \| (\S+ s) \| \S+ s \| (\S+ s) `)
+	fmt.Fprintf(&b, "| Pause in writes when the leader is killed (50 ms resolution) | %s |\n", strings.Join(killed[1:], " | "))
 	silent := find(`\| (paddock [\d.]+): median .* (Apache [\d.]+): median .*\n.*\n` +
 		`\| Host unreachable \| (\S+ s) \| \S+ s \| (\S+ s) `)
 	fmt.Fprintf(&b, "\nWhen the leader's host becomes unreachable, writes pause for %s with %s, and for %s with %s.\n\n",
