@@ -60,6 +60,7 @@ func removeCA(store string) func(*site) { return func(s *site) { s.writeTrust(st
 func tightenACL(s *site) {
 	_, err := s.root().SetACL(s.t.Context(), secret, zk.CreatorAllACL, zk.AnyVersion)
 	s.must(err)
+	time.Sleep(time.Millisecond) // virtual time: until server 1 has applied it too
 }
 
 var rows = []struct {
