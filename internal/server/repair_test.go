@@ -260,3 +260,18 @@ func TestCrashAtEachStepOfARepair(t *testing.T) {
 		})
 	}
 }
+
+// A log that an operator has renamed is not somebody else's data.
+func TestRepairBesideARenamedLog(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := withThreeLogs(t, "ppp", "")
+		logs := c.logs(1)
+		c.must(os.Rename(logs[0], logs[0]+".bak"))
+		c.Start()
+		c.Leader()
+		c.lose(1, "log.*1")
+		c.awaitRepair(1)
+		c.stopAll()
+		c.recovers(1, "/a", "/b", "/c")
+	})
+}

@@ -31,9 +31,9 @@ func (v *inventory) add(prefix string, f File) {
 		v.known = map[string]bool{}
 	}
 	v.known[hexName(prefix, f.Zxid)] = true
-	if prefix == logPrefix {
+	if prefix == logPrefix && f.Ext == "" { // log.1.bak is the operator's to delete
 		v.logs = append(v.logs, f)
-	} else if f.Usable {
+	} else if prefix == snapPrefix && f.Usable {
 		v.snapshot = f
 	}
 	v.logs = Plan{Logs: v.logs}.From(v.snapshot.Zxid)
@@ -66,9 +66,7 @@ func (s *Store) takeInventory() error {
 		s.files.add(snapPrefix, f)
 	}
 	for _, f := range logs {
-		if f.Ext == "" { // log.1.bak is the operator's to delete
-			s.files.add(logPrefix, f)
-		}
+		s.files.add(logPrefix, f)
 	}
 	return err
 }
