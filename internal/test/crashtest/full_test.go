@@ -30,6 +30,9 @@ func stopped(t *testing.T, w *Workload, s *server.Server, ended <-chan struct{},
 		t.Error("nothing can be written, and the server does not stop")
 	}
 	s.Close()
+	if r := s.Repairs(); r.Count > 0 || r.Failures > 0 {
+		t.Errorf("a full or failing disk triggered a repair: %+v", r)
+	}
 	awaitWriters(t, w, ended)
 }
 
