@@ -30,7 +30,7 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 	}
 	for _, s := range r.Servers {
 		if !s.HistoryFrom.IsZero() {
-			line("history of %s reaches back to %s", s.Name, past.Stamp(s.HistoryFrom.UnixMilli()))
+			line("history of %s reaches back to %s", s.Label, past.Stamp(s.HistoryFrom.UnixMilli()))
 			break // the JSON has the other servers
 		}
 	}
@@ -41,15 +41,32 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 			}
 		}
 	}
-	for _, f := range r.Findings {
+	shown := doctor.Report{Findings: byProblem(r.Findings)}
+	for _, f := range shown.Findings {
 		line("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem)
 		line("    %s", f.Advice)
 	}
 	if len(r.Unchecked) > 0 {
 		line("not checked %s", strings.Join(byReason(r.Unchecked), "; "))
 	}
-	line("%s", r.Summary())
+	line("%s", shown.Summary())
 	return out.Flush()
+}
+
+// byProblem merges findings that differ only in their server. The JSON keeps one for each server.
+func byProblem(all []doctor.Finding) (merged []doctor.Finding) {
+	for _, f := range all {
+		i := slices.IndexFunc(merged, func(o doctor.Finding) bool {
+			o.Server = f.Server
+			return o == f
+		})
+		if i >= 0 {
+			merged[i].Server += ", " + f.Server
+		} else {
+			merged = append(merged, f)
+		}
+	}
+	return merged
 }
 
 // byReason returns one text for each reason, with all its checks and servers.

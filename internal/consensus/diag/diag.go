@@ -13,6 +13,9 @@ import (
 	"paddock/proto"
 )
 
+// RemedyQuorumSecurity ends the response to redy if TLS or SASL between the servers fails.
+const RemedyQuorumSecurity = "Give all servers matching sslQuorum, ssl.quorum.* and quorum.auth.* settings, with valid certificates and credentials, and restart those that you change"
+
 // Diagnostics is the answer to diag, in JSON: what paddock doctor needs and Apache's words lack.
 // A server without a leader answers too. It names no path and no session.
 type Diagnostics struct {

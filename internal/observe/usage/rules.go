@@ -31,6 +31,9 @@ const (
 	HardQuota       RefusalKind = "hard_quota"
 )
 
+// HandshakeFailed is the detail of a FailedLogin at the TLS layer.
+const HandshakeFailed = "the TLS handshake failed"
+
 // A Refusal counts the refusals of one kind since the server started, and describes the latest.
 type Refusal struct {
 	Count  int64     `json:"count"`

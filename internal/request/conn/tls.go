@@ -65,7 +65,7 @@ func (c *conn) startTLS(opt *TLS, counts *Counts, deadline time.Time) error {
 	s, err := newSecured(c.transport, c.tcp, c.in.partial, opt.Config, c.countHandshake)
 	if c.in.partial = nil; err != nil {
 		counts.Failed.Add(1)
-		c.client.RecordRefusal(usage.FailedLogin, "the TLS handshake failed") // err may name the certificate's subject
+		c.client.RecordRefusal(usage.FailedLogin, usage.HandshakeFailed) // err may name the certificate's subject
 		return handshakeError(err, allowed)
 	}
 	// The handshake has verified the chain, and that the peer has its key.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/digestcheck"
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
@@ -100,7 +101,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
 		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
 	case slices.ContainsFunc(r.Missing, func(m Missing) bool { return peernet.IsSecurityError(m.Err) }):
-		r.Remedy = "Give all servers matching sslQuorum, ssl.quorum.* and quorum.auth.* settings, with valid certificates and credentials, and restart those that you change"
+		r.Remedy = diag.RemedyQuorumSecurity
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
 		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check their server.N lines, DNS and the firewall for their election ports"
 		r.LastResort = n.offerRecovery(r.Missing, guards.Last)

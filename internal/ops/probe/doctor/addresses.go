@@ -13,7 +13,10 @@ import (
 	"paddock/internal/ops/probe/words"
 )
 
-const adviceMyID = "Write the N of this server's own server.N line into myid, or correct the line. Then restart the server."
+const (
+	adviceMyID = "Write the N of this server's own server.N line into myid, or correct the line. Then restart the server."
+	adviceDNS  = "Correct the name, DNS or /etc/hosts."
+)
 
 // checkID compares a server's id with its file, its machine and the place where others expect it.
 func (e *exam) checkID(s *server) {
@@ -38,7 +41,7 @@ func (e *exam) checkID(s *server) {
 		e.find(failure, "myid", s, "myid is %d, which belongs to %s, but this machine has the address of %s",
 			own.ID, host, label(set.Members.Members[i].ID)).advise(adviceMyID)
 	case e.resolve(host) == nil:
-		e.find(failure, "addresses", s, "the server's own name %s does not resolve", host).advise("Correct the name, DNS or /etc/hosts.")
+		e.find(failure, "addresses", s, "the server's own name %s does not resolve", host).advise(adviceDNS)
 	case !set.ListenOnAllIPs:
 		e.find(failure, "myid", s, "myid is %d, but %s is not an address of this machine", own.ID, host).
 			advise(adviceMyID + " Behind NAT, set quorumListenOnAllIPs=true.")
@@ -141,7 +144,7 @@ func (e *exam) checkClashes(s *server, ports []port) {
 // checkPorts looks for other processes on the ports of a server that does not answer. It dials,
 // because listening could make a starting server fail.
 func (e *exam) checkPorts(s *server) {
-	if s.state() != "down" || e.skips("ports") {
+	if !s.isDown() || e.skips("ports") || e.hasError(s, "addresses") { // a server listens while it waits for its name to resolve
 		return
 	}
 	for _, p := range ownPorts(s) {
@@ -163,9 +166,13 @@ func (e *exam) checkPeers(s *server) {
 	if !s.cfg.Distributed() || e.skips("peers") || knowsWhy {
 		return
 	}
+	if s.isDown() && !e.skips("server") { // an unreachable peer never stops a server
+		e.unchecked(s, "the server is down", "peers")
+		return
+	}
 	var ports []port
 	for _, m := range s.cfg.Ensemble.Members.Members {
-		if m.ID == s.cfg.Ensemble.ServerID {
+		if m.ID == s.cfg.Ensemble.ServerID || e.reportsDown(m) {
 			continue
 		}
 		leads := slices.ContainsFunc(e.withRole("leader"), hasID(m.ID))
@@ -181,12 +188,21 @@ func (e *exam) checkPeers(s *server) {
 	for i, err := range errs {
 		advice := "If that server is down, read its log and start it. Otherwise check its server.N line and the firewall, in both directions."
 		if _, ok := errors.AsType[*net.DNSError](err); ok {
-			advice = "Correct the name, DNS or /etc/hosts."
+			advice = adviceDNS
 		}
 		if err != nil {
 			e.find(failure, "peers", s, "%s is unreachable: %v", ports[i].name, err).advise(advice)
 		}
 	}
+}
+
+// reportsDown reports whether m has a finding of its own because it does not respond.
+func (e *exam) reportsDown(m quorum.Member) bool {
+	return !e.skips("server") && slices.ContainsFunc(e.servers, func(s *server) bool {
+		host, _, _ := net.SplitHostPort(s.addr)
+		onItsHost := !e.isHere(host) && e.sameHost(host, m.Addrs[0].Host)
+		return s.isDown() && (hasID(m.ID)(s) || onItsHost)
+	})
 }
 
 // probe connects to addr and sends nothing.

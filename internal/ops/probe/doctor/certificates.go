@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -46,10 +47,16 @@ func (e *exam) checkCertificates(s *server) {
 
 // presented returns the certificates that the server has sent, even if they were refused.
 func (s *server) presented() []*x509.Certificate {
-	if refused, ok := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"]); ok {
+	if refused := s.unverified(); refused != nil {
 		return refused.UnverifiedCertificates
 	}
 	return s.chain
+}
+
+// unverified returns why the doctor rejected the server's certificate, or nil.
+func (s *server) unverified() *tls.CertificateVerificationError {
+	err, _ := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"])
+	return err
 }
 
 // checkStore examines the stores that checkStart has seen a start ask for.
@@ -59,14 +66,19 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	}
 	deadlines, problems, err := certs.Examine(e.ctx, settings, dns{e})
 	if err != nil {
+		e.badQuorumCert = e.badQuorumCert || settings.Member && !errors.Is(err, fs.ErrPermission)
 		e.find(failure, "certificates", s, "%v", err).
-			advise("Renew or correct the key store or trust store before the next start. If it is only unreadable, run paddock doctor as the server's user.")
+			advise("Renew or correct the key store or trust store before the next start. If permission is denied, " + asServerUser + ".")
 		return
 	}
 	for _, p := range problems {
 		level := warning
 		if p.Certain {
 			level = failure
+		}
+		if p.Certain && settings.Member {
+			e.badQuorumCert = true
+			p.Advice += " Check the certificates of the other members too."
 		}
 		e.find(level, "certificates", s, "%s", p.Text).advise(p.Advice)
 	}

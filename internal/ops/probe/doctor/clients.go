@@ -50,9 +50,10 @@ func (e *exam) checkWatches(s *server) {
 
 func (c client) host() string { return c.Addr[:max(0, strings.LastIndexByte(c.Addr, ':'))] }
 
+const adviceConnections = "Check that host for a program that opens clients and does not close them. " +
+	"If the address is a proxy's, check that maxClientCnxns is high enough."
+
 func (e *exam) checkConnections(s *server) {
-	const advice = "Check that host for a program that opens clients and does not close them. " +
-		"If the address is a proxy's, check that maxClientCnxns is high enough."
 	byHost := map[string]int{}
 	for _, c := range s.clients {
 		byHost[c.host()]++
@@ -64,9 +65,9 @@ func (e *exam) checkConnections(s *server) {
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
 		switch n := byHost[host]; {
 		case limit > 0 && near(int64(n), int64(limit)):
-			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d, at which new ones are refused", host, n, limit).advise(advice)
+			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d, at which new ones are refused", host, n, limit).advise(adviceConnections)
 		case n >= manyConnections:
-			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(advice)
+			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(adviceConnections)
 		}
 	}
 }
@@ -143,7 +144,25 @@ func (e *exam) checkRefusals() {
 		if kind == usage.AheadOfLeader && age < 10*time.Minute {
 			level = warning
 		}
-		e.find(level, "connections", latest, "refused %s (%s in total, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
-			age.Round(time.Second), strings.TrimSuffix(r.Addr+": "+r.Detail, ": ")).advise(refusalTexts[kind].advice)
+		problem := fmt.Sprintf("refused %s (%s in total, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
+			age.Round(time.Second), strings.TrimSuffix(r.Addr+": "+r.Detail, ": "))
+		explained := false
+		for i, f := range e.report.Findings {
+			if age < 10*time.Minute && f.explains(kind, r) && !e.skips("connections") {
+				e.report.Findings[i].Problem += fmt.Sprintf("; %s %s", latest, problem)
+				explained = true
+			}
+		}
+		if !explained {
+			e.find(level, "connections", latest, "%s", problem).advise(refusalTexts[kind].advice)
+		}
 	}
+}
+
+// explains reports whether f is the likely cause of a refusal.
+func (f Finding) explains(kind usage.RefusalKind, r usage.Refusal) bool {
+	if kind == usage.ConnectionLimit {
+		return f.Advice == adviceConnections && strings.HasPrefix(f.Problem, r.Addr+" ")
+	}
+	return r.Detail == usage.HandshakeFailed && f.Advice == adviceRenew && f.Level == failure
 }

@@ -100,7 +100,7 @@ func (e *exam) checkFlush(s *server) {
 		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).
 			advise("Make sure that the server's user owns that directory and can write to it. Then start the server.")
 	case errors.Is(err, fs.ErrPermission):
-		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or run paddock doctor as the server's user: "+err.Error(), "disk")
+		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or "+asServerUser+": "+err.Error(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
 			advise("Free up disk space, remount the disk read-write, or replace it. Then start the server if it is down.")

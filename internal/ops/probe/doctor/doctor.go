@@ -59,6 +59,8 @@ type exam struct {
 	servers []*server
 	hosts   map[string][]netip.Addr // the results of lookup
 	report  Report
+
+	badQuorumCert bool // a finding reports a certificate that the other members reject
 }
 
 // server holds what is known of one server.
@@ -97,15 +99,22 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 		report: Report{Servers: []Server{}, Findings: []Finding{}, Unchecked: []Unchecked{}}}
 	e.findServers()
 	for _, s := range e.servers {
-		examined := Server{Name: s.name, Address: s.addr, State: s.state(), HistoryFrom: e.checkHistory(s)}
+		examined := Server{Name: s.name, Label: s.String(), Address: s.addr, State: s.state(), HistoryFrom: e.checkHistory(s)}
 		e.report.Servers = append(e.report.Servers, examined)
 		e.checkServer(s)
 	}
 	e.checkEnsemble()
-	for _, s := range e.servers { // last, because a state is often the symptom of another finding
-		e.checkState(s)
+	// A state is often the symptom of another finding, or of another server being down.
+	for _, up := range []bool{false, true} {
+		for _, s := range e.servers {
+			if s.up == up {
+				e.checkState(s)
+			}
+		}
 	}
 	e.checkRefusals()
+	e.report.mergeSplitBrain()
+	e.report.joinEvidence()
 	e.judgeTrials()
 	if err := ctx.Err(); err != nil { // the findings are then those of failed reads
 		return nil, err

@@ -81,7 +81,7 @@ func (e *exam) checkCoverage(members []*server) {
 			missing = append(missing, label(m.ID))
 		}
 	}
-	e.unchecked(members[i], "nothing is known of "+strings.Join(missing, ", ")+": name the client ports of all members",
+	e.unchecked(members[i], "nothing is known of "+strings.Join(missing, ", ")+": either down, or its client address must be given as an argument",
 		"members", "peers", "digests", "epochs")
 }
 

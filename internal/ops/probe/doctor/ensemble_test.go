@@ -74,7 +74,7 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 		for _, s := range e.Servers {
 			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
 		}
-		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}history of .*\n0 errors, 0 warnings\n$`)
+		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}history of server.1 .*\n0 errors, 0 warnings\n$`)
 		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}history of .*\nnot checked \[config, ports, logs\] .*\n0 errors`)
 
 		lost := leader%3 + 1
@@ -209,8 +209,9 @@ func TestTwoLeadersWithOtherLists(t *testing.T) {
 		must(t, err)
 		var advice []string
 		for _, f := range r.Findings {
-			if f.Check == "members" {
+			if f.Check == "members" || f.Check == "epochs" {
 				advice = append(advice, f.Advice)
+				has(t, f.Problem, "^two leaders: .* has a different membership")
 			}
 		}
 		if len(advice) != 1 || advice[0] != adviceTwoLeaders {
@@ -247,6 +248,6 @@ func TestDigestsThatDiffer(t *testing.T) {
 		create(t, connect(t, e.Addr(1)), 130, "/n", 1, 0)
 		connect(t, e.Addr(2)) // each has then applied those
 		connect(t, e.Addr(3))
-		newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed", "error digests "+e.Addr(1)+": its data differs")
+		newClinic(t).finds(e.Addr(), "error digests "+e.Addr(1)+": after .* differed.*; its data differs")
 	})
 }

@@ -68,7 +68,7 @@ func (e *exam) checkFiles(s *server) {
 	case len(snapshots)+len(logs) > 0:
 		last = e.checkData(s, src, logs)
 	case !filepath.IsAbs(c.DataDir):
-		e.unchecked(s, "dataDir is relative, and has no data here: run paddock doctor in the server's working directory", "logs")
+		e.unchecked(s, "dataDir is relative, and has no data here: change to the server's working directory", "logs")
 	case s.Mode == "":
 		e.unchecked(s, c.DataDir+" has no data: unless the server is new, check its mount", "logs")
 	default:
@@ -124,7 +124,7 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 
 func (e *exam) fileError(s *server, level, check string, err error) {
 	if errors.Is(err, fs.ErrPermission) {
-		e.unchecked(s, "run paddock doctor as the server's user: "+plain(err), check)
+		e.unchecked(s, asServerUser+": "+plain(err), check)
 	} else if level == warning {
 		e.find(level, check, s, "%s", plain(err)).advise("The server starts without this file. Check the disk, and make a backup.")
 	} else {

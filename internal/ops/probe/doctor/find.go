@@ -65,7 +65,7 @@ func (e *exam) addFile(file string) {
 		switch {
 		case strings.Contains(p.Reason, fs.ErrPermission.Error()):
 			e.find(failure, "config", s, "%s", within(file, p.Error())).
-				advise("Run paddock doctor as the server's user. If you did, give that user access.")
+				advise("First " + asServerUser + ". If that fails too, give that user access.")
 		case filepath.Base(p.File) == "myid":
 			e.find(failure, "myid", s, "%v", p).advise(adviceMyID)
 		default:

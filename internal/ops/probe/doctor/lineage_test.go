@@ -188,6 +188,7 @@ func findsSecondEnsemble(t *testing.T, whitelist string) {
 			other, sides[other], sid, sides[sid], shared)
 		has(t, newClinic(t, "peers").finds(e.Addr(sid), "error lineage "+e.Addr(sid)+": "+want), "Back up both .* and stop the other")
 	}
+	newClinic(t).finds(e.Addr(), "error lineage .*split brain")
 
 	e.Stop(3)
 	time.Sleep(time.Minute) // virtual time: the last report of server 3 runs out

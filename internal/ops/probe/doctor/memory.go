@@ -5,6 +5,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paddock/internal/data/datalimit"
@@ -36,6 +37,10 @@ func (m dataMemory) capacity() int64 {
 	return safe
 }
 
+func (m dataMemory) nearLimit() bool {
+	return m.limit > 0 && m.use.Total() >= datalimit.Warning(m.limit)
+}
+
 func mebibytes(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
 // memoryVerdict returns what the server says that it refuses.
@@ -65,9 +70,13 @@ func (s *server) mostGrown() string {
 func (e *exam) checkMemory(s *server) {
 	m := s.dataMemory()
 	used := m.use.Total()
-	nearLimit := m.limit > 0 && used >= datalimit.Warning(m.limit)
+	likeLeader := slices.ContainsFunc(e.withRole("leader"), func(leader *server) bool {
+		theirs := leader.dataMemory()
+		return leader.Mode != "" && theirs.nearLimit() && used <= theirs.use.Total()+theirs.limit/20 // more would be its own clients' leak
+	})
 	switch level, effect := s.memoryVerdict(); {
-	case level == failure || nearLimit:
+	case level != failure && s.role() != "leader" && likeLeader: // the leader's finding covers it
+	case level == failure || m.nearLimit():
 		e.find(level, "memory", s, "the data takes %.1f MiB, %d%% of memory.dataLimit: %s%s",
 			mebibytes(used), 100*used/max(m.limit, 1), effect, s.mostGrown()).
 			advise("See paddock top and the server's log for what has grown, possibly on another member. " +

@@ -75,14 +75,13 @@ func TestMemoryFindingFollowsTheServer(t *testing.T) {
 			time.Sleep(2 * time.Second) // until all members have it
 			return err
 		}
-		const follower = `warning memory .* the leader's limit decides whether writes are rejected`
 		must(t, write("/old", 400_000))
 		must(t, write("/new", 450_000))
-		newClinic(t).finds(files(e), follower, follower, `warning memory .* no request is being refused`)
+		newClinic(t).finds(files(e), `warning memory .* no request is being refused`)
 		if write("/more", 200_000) == nil {
 			t.Fatal("a write beyond the limit is accepted")
 		}
-		newClinic(t).finds(files(e), `error memory .* 8\d% of memory.dataLimit: rejecting requests that need more memory for znodes`, follower, follower)
+		newClinic(t).finds(files(e), `error memory .* 8\d% of memory.dataLimit: rejecting requests that need more memory for znodes`)
 		must(t, c.Delete(t.Context(), "/old", -1))
 		must(t, write("/more", 200_000))
 		newClinic(t).finds(files(e))

@@ -26,7 +26,7 @@ func TestUnreadableMyIDIsNotMissing(t *testing.T) {
 		must(t, syscall.Seteuid(nobody))
 		defer func() { must(t, syscall.Seteuid(0)) }()
 	}
-	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "as the server's user")
+	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "sudo -u USER")
 }
 
 // This test must not be parallel either.

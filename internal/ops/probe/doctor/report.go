@@ -18,6 +18,7 @@ type Report struct {
 // A Server is one of those that were examined.
 type Server struct {
 	Name    string `json:"name"`
+	Label   string `json:"-"` // what sentences call it
 	Address string `json:"address"`
 	State   string `json:"state"` // its mode, not-serving, down or not-asked
 	// HistoryFrom is how far its files go back, if that is known.
@@ -43,6 +44,7 @@ type Unchecked struct {
 }
 
 const needsConfig = "these checks need the server's zoo.cfg, on its host"
+const asServerUser = `put "sudo -u USER" before this command, with the server's user (zookeeper for the deb and rpm)`
 
 // The levels of findings.
 const (

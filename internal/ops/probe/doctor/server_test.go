@@ -103,13 +103,16 @@ func TestCertificates(t *testing.T) {
 		}
 		c := newClinic(t)
 		c.finds(start(31, "").ConfigFile())
-		c.finds(start(9, "").ConfigFile(), "warning certificates .* or its issuer, expires in 9 days", "warning certificates .* in use .* 9 days")
+		c.finds(start(9, "").ConfigFile(), "warning certificates .* or its issuer, expires in 9 days.*; .* in use .* 9 days")
 
 		closed := start(9, "4lw.commands.whitelist=srvr")
 		c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: ca.Pool(), Time: c.now} }
 		c.finds(closed.Addr(), `warning certificates .*CN=server.* expires in 9 days`)
 		c.now = func() time.Time { return time.Now().Add(10 * day) }
-		c.finds(closed.Addr(), `error certificates .*CN=server.* expired on`, "error server .* TLS")
+		c.finds(closed.Addr(), `error certificates .*CN=server.* expired on`)
+		c.now = time.Now
+		c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: certtest.NewCA(t).Pool()} }
+		has(t, c.finds(start(31, "").ConfigFile(), "error server .* is running, but its TLS certificate is not trusted"), "--tls-truststore")
 
 		opt := options("sslQuorum=true")
 		maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ends(-1)))

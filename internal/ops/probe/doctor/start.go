@@ -24,7 +24,7 @@ func (e *exam) checkStart(s *server) {
 	for _, err := range refusals {
 		if !stores.explains(err) {
 			e.find(failure, "config", s, "%s", within(s.name, err.Error())).
-				advise("Correct this, or paddock does not start. If a file is only unreadable, run paddock doctor as the server's user.")
+				advise("Correct this, or paddock does not start. If permission is denied, " + asServerUser + ".")
 		}
 	}
 }

@@ -4,10 +4,13 @@ package doctor
 
 import (
 	"cmp"
+	"errors"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/ops/probe/words"
 	"paddock/proto"
 )
@@ -22,13 +25,21 @@ func (s *server) state() string {
 	return cmp.Or(s.role(), "not-serving")
 }
 
+// isDown is like the state "down", but excludes a server whose certificate the doctor rejected.
+func (s *server) isDown() bool { return s.state() == "down" && s.unverified() == nil }
+
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
 	cause, remedy, hasRemedy := strings.Cut(s.notReady, ". ")
 	switch {
 	case s.addr == "":
 		e.unchecked(s, "the server has no plain client port: use the flags for TLS", "memory", "watches", "connections", "library", "server")
-	case !s.up && e.hasError(s, "config", "myid", "ports", "disk", "logs"): // that is the cause
+	case !s.up && e.hasError(s, "config", "myid", "addresses", "ports", "disk", "logs", "certificates"): // that is the cause
+	case s.unverified() != nil:
+		e.find(failure, "server", s, "the server is running, but its TLS certificate is not trusted: %v", s.unverified().Err).
+			advise("Pass its CA with --tls-truststore, and use a hostname that is in its certificate. If both are correct, replace the certificate.")
+	case errors.As(s.failed["srvr"], new(*net.DNSError)):
+		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).advise(adviceDNS)
 	case !s.up:
 		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).
 			advise("Start it, and read its log if it stops. If it is running, check the address, the firewall, maxClientCnxns and TLS.")
@@ -36,6 +47,7 @@ func (e *exam) checkState(s *server) {
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
 	case s.role() == "" && e.hasError(s, "myid", "addresses", "peers", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
+	case remedy == diag.RemedyQuorumSecurity && e.badQuorumCert: // likewise
 	case hasRemedy && e.hasAdvice(remedy+"."): // another member has the same problem
 	case hasRemedy:
 		isUp := func(id int64) bool {
@@ -102,7 +114,8 @@ func (e *exam) checkMetrics(s *server) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
 			advise(adviceDigests)
 	}
-	explained := e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
+	splitBrain := (s.rival != "" && !e.skips("lineage")) || (len(e.withRole("leader")) > 1 && !e.skips("epochs"))
+	explained := splitBrain || e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
 	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 && !explained {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
 			advise("Start the missing members. If they are running, paddock status on their hosts shows why they have not joined.")

@@ -89,7 +89,7 @@ func TestTrialOnAQuietEnsemble(t *testing.T) {
 // The observer begins with other data than the voters, at the same zxid.
 func TestTrialWithAnotherTree(t *testing.T) {
 	for setting, want := range map[string][]string{
-		"digest.enforce=false": {"error digests .* after .* differed", "error digests .* differs from the leader's at zxid"},
+		"digest.enforce=false": {"error digests .* after .* differed.*; .* differs from the leader's at zxid"},
 		withoutDigest:          {"error digests .* its znode /.* differs from that of"},
 	} {
 		t.Run(setting, func(t *testing.T) {
