@@ -5,6 +5,8 @@ package terminal
 import (
 	"fmt"
 	"strings"
+
+	"github.com/rivo/uniseg"
 )
 
 // A Completer gets the text before the cursor. It returns the word at the end of that text,
@@ -40,6 +42,20 @@ func (s *state) tab() outcome {
 	if more := len(list) - maxListed; more > 0 {
 		list = append(list[:maxListed], fmt.Sprintf("(%d more)", more))
 	}
-	s.list = strings.Join(list, "  ")
+	s.list = list
 	return listed
+}
+
+// wrapList joins names into lines, so that the terminal does not wrap inside a name.
+func wrapList(names []string, columns int) string {
+	var lines []string
+	for _, name := range names {
+		last := len(lines) - 1
+		if last >= 0 && uniseg.StringWidth(lines[last]+"  "+name) <= columns {
+			lines[last] += "  " + name
+		} else {
+			lines = append(lines, name)
+		}
+	}
+	return strings.Join(lines, "\n") + "\n"
 }

@@ -99,7 +99,8 @@ func (e *Editor) ReadLine() (string, error) {
 		case ended:
 			return "", cmp.Or(e.leaveTerminal(""), io.EOF)
 		case listed:
-			e.display.print(e.state.list + "\n")
+			columns, _ := e.display.size()
+			e.display.print(wrapList(e.state.list, columns))
 		case cleared:
 			e.display.clear()
 		case suspended:

@@ -43,7 +43,7 @@ type edit struct {
 	undo      []line
 	unyanked  line                    // as it was before Ctrl-Y
 	search    *search                 // nil unless Ctrl-R has begun one
-	list      string                  // of completions
+	list      []string                // of completions
 	argument  struct{ age, from int } // the line whose last word Alt-. inserted, and where
 	last, now deed                    // of the key before, and of this one
 }

@@ -207,3 +207,10 @@ func FuzzKeys(f *testing.F) {
 		})
 	})
 }
+
+func TestCompletionsWrapBetweenNames(t *testing.T) {
+	got := wrapList([]string{"orders", "配置", "users", "longer-than-a-line", "a"}, 12)
+	if want := "orders  配置\nusers\nlonger-than-a-line\na\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
