@@ -59,10 +59,12 @@ func tableMain(args []string) error {
 	if fs.NArg() > 0 {
 		return errors.New("table takes no servers; compare does")
 	}
-	err := c.run("table", []string{"paddock", "apache", "echo", "etcd"})
+	err := c.run("table", []string{"paddock", "apache", "nio", "echo", "etcd"})
+	nioWins := c.results.selectTransports()
 	c.results.writeSummary(os.Stdout)
 	c.results.writeTable(os.Stdout)
 	c.results.writeEtcd(os.Stdout)
+	nioWins.writeTransports(os.Stdout)
 	if *chart != "" && len(c.results.rows) > 0 {
 		err = errors.Join(err, os.WriteFile(*chart, c.results.chart(), 0o644))
 	}

@@ -41,7 +41,7 @@ func (r *results) writePlot(file string) error {
 	b.WriteString(`<rect class="back" width="100%" height="100%" rx="6"/>` + "\n")
 	for i, system := range r.systems {
 		label, stroke := lineStyle(system)
-		x := plotLeft + i*130
+		x := plotLeft + i*145
 		fmt.Fprintf(&b, `<path d="M%d 18h30" stroke-width="2" %s/><text x="%d" y="22">%s</text>`+"\n", x, stroke, x+36, html.EscapeString(label))
 	}
 	for i, servers := range plotted {
@@ -110,7 +110,9 @@ func lineStyle(system string) (label, stroke string) {
 	case "paddock":
 		return system, `stroke="#2f81f7"`
 	case "apache":
-		return "Apache", `stroke="#db6d28" stroke-dasharray="8 3"`
+		return "Apache, Netty", `stroke="#db6d28" stroke-dasharray="8 3"`
+	case "nio":
+		return "Apache, NIO", `stroke="#bf4b8a" stroke-dasharray="4 3"`
 	case "etcd":
 		return system, `stroke="#2da44e" stroke-dasharray="8 3 2 3"`
 	case "echo":

@@ -92,7 +92,6 @@ var sets = map[string][]phase{
 		{3, 3, rehearsed(raftKeeperMix, keeperMix)},
 		{3, 3, ensembleLoads},
 		{3, 3, append(rehearsed(clickHouse), away(1_000_000, 3*time.Second))},
-		{3, 3, []scenario{failover(10_000)}},
 	},
 	"quick": {
 		{0, 3, []scenario{startup}},

@@ -207,11 +207,12 @@ func TestSummary(t *testing.T) {
 	var r results
 	r.add(1, read.name, "paddock", []metric{{throughput, "ops/s", 80_000, true}})
 	r.add(1, read.name, "apache", []metric{{throughput, "ops/s", 40_000, true}})
+	r.add(1, read.name, "echo", []metric{{throughput, "ops/s", 90_000, true}})
 	r.add(ensembleSize, writeDeep.name, "etcd", []metric{{serverCPU, "µs/op", 140, false}})
 	var out strings.Builder
 	r.writeSummary(&out)
-	const want = "| Reads per second, 50 clients | 80,000 | 40,000 | – |\n" +
-		"| CPU time per pipelined write, summed over three servers | – | – | 140 µs |\n\n"
+	const want = "| Reads per second, 50 clients | 80,000 | 40,000 | – | 90,000 |\n" +
+		"| CPU time per pipelined write, summed over three servers | – | – | 140 µs | – |\n\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}

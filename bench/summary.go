@@ -23,7 +23,7 @@ var summary = []panel{
 
 // writeSummary writes those rows of summary that were measured.
 func (r *results) writeSummary(w io.Writer) {
-	fmt.Fprint(w, "| | paddock | Apache | etcd |\n|---|--:|--:|--:|\n")
+	fmt.Fprint(w, "| | paddock | Apache | etcd | Baseline |\n|---|--:|--:|--:|--:|\n")
 	for _, line := range summary {
 		row := r.find(line.servers, line.scenario, line.metric)
 		if row == nil {
@@ -33,7 +33,7 @@ func (r *results) writeSummary(w io.Writer) {
 		for _, c := range charted {
 			fmt.Fprintf(w, " %s |", row.withUnit(c.system))
 		}
-		fmt.Fprintln(w)
+		fmt.Fprintf(w, " %s |\n", row.withUnit("echo"))
 	}
 	fmt.Fprintln(w)
 }

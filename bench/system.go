@@ -67,6 +67,7 @@ var known = map[string]system{
 	"paddock": {kind: zooKeeper, command: []string{"paddock", "server"}},
 	"release": {kind: zooKeeper, command: []string{"paddock-release", "server"}},
 	"apache":  {kind: zooKeeper, command: []string{"start-apache"}},
+	"nio":     {kind: zooKeeper, command: []string{"env", "APACHE_TRANSPORT=nio", "start-apache"}},
 	"echo":    {kind: echo, command: []string{"zkbench", "echo"}},
 	"echo-c":  {kind: echoC, command: []string{"echo-c"}},
 	"etcd":    {kind: etcd, command: []string{"start-etcd"}},
