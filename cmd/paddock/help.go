@@ -44,7 +44,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	var general, tls, login pflag.FlagSet
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		switch f.Name {
-		case "tls", "tls-cert", "tls-keystore", "tls-keystore-password-file", "tls-truststore", "tls-truststore-password-file":
+		case "client-configuration", "tls", "tls-cert", "tls-keystore", "tls-keystore-password-file", "tls-truststore", "tls-truststore-password-file":
 			tls.AddFlag(f)
 		case "auth", "jaas", "kerberos", "keytab", "principal", "sasl-password-file", "sasl-user", "server-principal":
 			login.AddFlag(f)
