@@ -76,7 +76,7 @@ docker run -d -p 127.0.0.1:2181:2181 -v zk-data:/data -v zk-datalog:/datalog $im
 helm install shop $charts/paddock --set admin.operatorsOnly=true --wait
 ```
 
-The steps below use a local binary. In a clone, start' README.md
+The steps below need no installation. In a clone, start' README.md
 	edit 'If you installed \Ka package' 'paddock' README.md
 	edit '^\[Why paddock\]\S* \K' '· [Go reference](https://pkg.go.dev/$address/zk) ' README.md
 	[ -z "$site" ] || edit '^(?=\[Why paddock\])' '[Documentation]($site) · ' README.md
