@@ -26,7 +26,7 @@ SERVER_JVMFLAGS. It then also checks the data by loading a copy of the tree (on
 Linux, it stops before memory runs out). The default is 127.0.0.1:2181, or else
 a running package, archive or container installation.
 Given one member, the command discovers the others. It never modifies znodes or
-server files.
+server files, so it can check a running Apache server's zoo.cfg before a migration.
 
 The exit status is 0 if there are no errors or warnings, 1 if there are, 2 for a
 usage error, and 130 if interrupted. TLS settings are also read from CLIENT_JVMFLAGS.`

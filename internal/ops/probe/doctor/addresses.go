@@ -147,7 +147,7 @@ func (e *exam) checkPorts(s *server) {
 	if !s.isDown() || e.skips("ports") || e.hasError(s, "addresses") { // a server listens while it waits for its name to resolve
 		return
 	}
-	for _, p := range ownPorts(s) {
+	for _, p := range slices.Backward(ownPorts(s)) { // client ports first
 		if isWildcard(p.host) {
 			p.host = "127.0.0.1"
 		}
@@ -164,10 +164,6 @@ func (e *exam) checkPorts(s *server) {
 func (e *exam) checkPeers(s *server) {
 	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server") // checkState reports the server's own reason
 	if !s.cfg.Distributed() || e.skips("peers") || knowsWhy {
-		return
-	}
-	if s.isDown() && !e.skips("server") { // an unreachable peer never stops a server
-		e.unchecked(s, "the server is down", "peers")
 		return
 	}
 	var ports []port
@@ -191,7 +187,9 @@ func (e *exam) checkPeers(s *server) {
 			advice = adviceDNS
 		}
 		if err != nil {
-			e.find(failure, "peers", s, "%s is unreachable: %v", ports[i].name, err).advise(advice)
+			f := e.find(failure, "peers", s, "%s is unreachable: %v", ports[i].name, err)
+			f.advise(advice)
+			f.secondary = s.isDown() // an unreachable peer never stops a server
 		}
 	}
 }

@@ -30,8 +30,6 @@ func TestDNSOutageIsOneFinding(t *testing.T) {
 		server.Close()
 		return client, nil
 	}
-	c.finds(file, "error addresses .* a does not resolve$")
-	c.Skip = []string{"server"}
 	c.finds(file, "error addresses .* a does not resolve; .* server.2 is unreachable.*; .* server.3 is unreachable")
 }
 
@@ -48,7 +46,7 @@ func TestStoppedServersComeFirst(t *testing.T) {
 		e.Stop(2)
 		time.Sleep(time.Minute)
 		newClinic(t).finds(files(e), second, third, noLeader+".*no quorum")
-		newClinic(t).finds(e.Server(2).ConfigFile(), second)
+		newClinic(t).finds(e.Server(2).ConfigFile(), second, "error peers .* server.3 is unreachable")
 	})
 }
 

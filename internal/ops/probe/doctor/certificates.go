@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"slices"
 	"time"
 
@@ -47,16 +48,21 @@ func (e *exam) checkCertificates(s *server) {
 
 // presented returns the certificates that the server has sent, even if they were refused.
 func (s *server) presented() []*x509.Certificate {
-	if refused := s.unverified(); refused != nil {
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"]); ok {
 		return refused.UnverifiedCertificates
 	}
 	return s.chain
 }
 
-// unverified returns why the doctor rejected the server's certificate, or nil.
-func (s *server) unverified() *tls.CertificateVerificationError {
-	err, _ := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"])
-	return err
+// tlsError returns why either side rejected the TLS handshake, or nil.
+func (s *server) tlsError() error {
+	if err, ok := errors.AsType[*tls.CertificateVerificationError](s.failed["srvr"]); ok {
+		return err
+	}
+	if err, ok := errors.AsType[*net.OpError](s.failed["srvr"]); ok && err.Op == "remote error" { // a TLS alert
+		return err
+	}
+	return nil
 }
 
 // checkStore examines the stores that checkStart has seen a start ask for.

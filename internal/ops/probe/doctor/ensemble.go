@@ -105,7 +105,10 @@ func (e *exam) compareSettings(s *server, earlier []*server) {
 // compareLists compares each list with the most common one, and with the server's own file.
 func (e *exam) compareLists(members []*server) {
 	members = slices.DeleteFunc(slices.Clone(members), func(s *server) bool { return s.members() == nil })
-	if len(members) == 0 || e.hasError(nil, "lineage") { // its advice covers the lists
+	failback := e.hasError(nil, "lineage") && slices.ContainsFunc(members, func(s *server) bool {
+		return s.wasReplaced() || slices.ContainsFunc(members, s.survived)
+	})
+	if len(members) == 0 || failback || e.hasAdvice(adviceSplitBrain) { // their advice covers the lists
 		return
 	}
 	advice := adviceMembers
@@ -199,6 +202,7 @@ func (e *exam) compareDigests(s *server, members []*server) {
 		}
 	}
 	switch {
+	case len(differ) >= agree && e.hasError(s, "lineage"): // that is the cause
 	case len(differ) >= agree:
 		e.find(failure, "digests", s, "its data differs from that of %s (digest mismatch)", strings.Join(differ, " and ")).advise(adviceDigests)
 	case agree > 1:

@@ -203,13 +203,14 @@ func TestTwoLeadersWithOtherLists(t *testing.T) {
 		for range 2 {
 			e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false", "4lw.commands.whitelist=*"))
 			e.Start()
+			create(t, connect(t, e.Addr(e.Leader())), 1, "/n", len(addrs), 0)
 			addrs = append(addrs, e.Addr(e.Leader()))
 		}
 		r, err := newClinic(t).run(t.Context(), strings.Join(addrs, ","))
 		must(t, err)
 		var advice []string
 		for _, f := range r.Findings {
-			if f.Check == "members" || f.Check == "epochs" {
+			if f.Check != "myid" {
 				advice = append(advice, f.Advice)
 				has(t, f.Problem, "^two leaders: .* has a different membership")
 			}

@@ -150,6 +150,7 @@ func (e *exam) compareLineages(s *server, members []*server) {
 		survivorID, _ := members[survivor].id()
 		text, steps := lineage.ExplainFailback(id, *own, survivorID, *members[survivor].card())
 		e.reportConflict(s, text, steps...)
+	case e.hasAdvice(adviceTwoLeaders): // unlike the recipes for a mismatch, that advice also corrects the server lists
 	case own != nil:
 		e.compareWithMajority(s, *own, members)
 	}

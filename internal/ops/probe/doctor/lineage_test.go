@@ -77,7 +77,7 @@ func TestSeededMember(t *testing.T) {
 		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch .* does not describe")
 
 		seed(other.Server(1))
-		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch", "error digests")
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch")
 		seed(e.Server(2))
 		offline(t).finds(files(e))
 	})

@@ -34,6 +34,8 @@ type Finding struct {
 	Server  string `json:"server"`
 	Problem string `json:"problem"`
 	Advice  string `json:"advice"`
+
+	secondary bool // it sorts last within its level
 }
 
 // Unchecked names checks that lacked some or all of their facts.
@@ -107,8 +109,15 @@ func (r *Report) sort() {
 		if byLevel := slices.Index(levels, a.Level) - slices.Index(levels, b.Level); byLevel != 0 {
 			return byLevel
 		}
-		return byCheck(a.Check, b.Check)
+		return a.rank() - b.rank()
 	})
+}
+
+func (f Finding) rank() int {
+	if f.secondary {
+		return len(Checks)
+	}
+	return slices.Index(Checks, f.Check)
 }
 
 func count(n int, noun string) string {

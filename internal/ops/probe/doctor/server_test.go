@@ -112,7 +112,9 @@ func TestCertificates(t *testing.T) {
 		c.finds(closed.Addr(), `error certificates .*CN=server.* expired on`)
 		c.now = time.Now
 		c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: certtest.NewCA(t).Pool()} }
-		has(t, c.finds(start(31, "").ConfigFile(), "error server .* is running, but its TLS certificate is not trusted"), "--tls-truststore")
+		has(t, c.finds(start(31, "").ConfigFile(), "error server .* is running, but TLS fails: .* unknown authority"), "--tls-truststore")
+		c.TLS = func(host string) *tls.Config { return &tls.Config{ServerName: host, RootCAs: ca.Pool()} }
+		has(t, c.finds(start(31, "ssl.clientAuth=need").ConfigFile(), "error server .* is running, but TLS fails: .* certificate required"), "--tls-keystore")
 
 		opt := options("sslQuorum=true")
 		maps.Copy(opt.Settings, ca.Keys("ssl.quorum.", ends(-1)))

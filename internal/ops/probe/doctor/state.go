@@ -25,8 +25,8 @@ func (s *server) state() string {
 	return cmp.Or(s.role(), "not-serving")
 }
 
-// isDown is like the state "down", but excludes a server whose certificate the doctor rejected.
-func (s *server) isDown() bool { return s.state() == "down" && s.unverified() == nil }
+// isDown is like the state "down", but excludes a server that took part in a failed TLS handshake.
+func (s *server) isDown() bool { return s.state() == "down" && s.tlsError() == nil }
 
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
@@ -35,11 +35,11 @@ func (e *exam) checkState(s *server) {
 	case s.addr == "":
 		e.unchecked(s, "the server has no plain client port: use the flags for TLS", "memory", "watches", "connections", "library", "server")
 	case !s.up && e.hasError(s, "config", "myid", "addresses", "ports", "disk", "logs", "certificates"): // that is the cause
-	case s.unverified() != nil:
-		e.find(failure, "server", s, "the server is running, but its TLS certificate is not trusted: %v", s.unverified().Err).
-			advise("Pass its CA with --tls-truststore, and use a hostname that is in its certificate. If both are correct, replace the certificate.")
+	case s.tlsError() != nil:
+		e.find(failure, "server", s, "the server is running, but TLS fails: %v", s.tlsError()).
+			advise("Pass its CA with --tls-truststore and a client certificate that it trusts with --tls-keystore. Use a hostname that is in its certificate.")
 	case errors.As(s.failed["srvr"], new(*net.DNSError)):
-		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).advise(adviceDNS)
+		e.find(failure, "server", s, "the hostname does not resolve").advise(adviceDNS)
 	case !s.up:
 		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).
 			advise("Start it, and read its log if it stops. If it is running, check the address, the firewall, maxClientCnxns and TLS.")
