@@ -68,7 +68,8 @@ export function open({ signal, writable }) {
     handOver.hidden = !writable || members.length < 2;
     const ready = members.filter(({ state }) => state === 'ready').length;
     const lacksWords = notes.some(asksForWord) || (lackedWords && ready < members.length); // a member that restarts asks for nothing
-    if (lackedWords && !lacksWords) doctor.examine(); // or its old answer would keep the notice on the page
+    // The doctor's old report would keep the notice on the page. The API caches that report for 5 s.
+    if (lackedWords && !lacksWords) setTimeout(doctor.examine, 5000);
     lackedWords = lacksWords;
     verdict.replaceChildren(badge(`${ready} of ${members.length} ready`, ready === members.length ? 'good' : ready > 0 ? 'warning' : 'bad'));
     return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', null, memberTable(members))];
