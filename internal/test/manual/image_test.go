@@ -62,7 +62,8 @@ func goBackInImage(d *drill) {
 	for _, host := range d.hosts {
 		d.shell.run(fmt.Sprintf("docker compose exec zoo%d paddock status", host))
 		if strings.Contains(d.shell.output(), "leader") {
-			d.do(fmt.Sprintf("zk%d$ paddock restore --from /conf/zoo.cfg --at MOMENT --admin localhost:8080\n…\nrestored=…", host))
+			// Docker does not keep standard output and standard error in order.
+			d.do(fmt.Sprintf("zk%d$ paddock restore --from /conf/zoo.cfg --at MOMENT --admin localhost:8080 >result && cat result\n…keeps the replaced data…\nrestored=…", host))
 			break
 		}
 	}
