@@ -24,9 +24,6 @@ type application struct {
 	leads       string        // a daemon logs this each time that it becomes the leader
 	recovers    []string      // patterns for the log lines of the application's other failovers
 	onReconnect reaction
-	// lostResponse has patterns for the log of an application that fails over if a server crashes between
-	// committing a write and responding to it. No server can prevent that.
-	lostResponse []string
 }
 
 // A reaction is what an application's leader does when its session moves to another server of any kind.
@@ -107,8 +104,6 @@ var hadoop = application{
 	maxBuffer: raisedMaxBuffer,
 	timeout:   10 * time.Second,
 	leads:     "Transitioned to active state",
-	// YARN retries the create, and treats NodeExists as fatal.
-	lostResponse: []string{"STATE_STORE_FENCED, caused by .*NodeExistsException"},
 }
 
 const (

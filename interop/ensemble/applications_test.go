@@ -33,8 +33,8 @@ func TestApplications(t *testing.T) {
 			s := newSite(t, applications[i], "AAA")
 			s.step("start", s.begin)
 			s.step("migration", s.migrate)
-			s.expectNoHarm(s.crash("leader killed", s.killLeader))
-			s.expectNoHarm(s.crash("leader's host lost", s.loseLeadersHost))
+			s.expectNoHarm(s.step("leader killed", s.killLeader))
+			s.expectNoHarm(s.step("leader's host lost", s.loseLeadersHost))
 			s.expectNoHarm(s.step("rolling restart", s.restartAll))
 			victim := s.active()
 			s.expectTakeover(victim, s.step("own leader killed", func() { s.killActive(victim) }))
@@ -83,18 +83,6 @@ func (s *site) step(name string, do func()) outcome {
 	fmt.Printf("counted: %-6s %-18s %3.0f s; units: %3d done, %d failed; sessions lost %d, elected %d, recovered %d\n",
 		s.app.name, name, time.Since(begun).Seconds(),
 		len(s.units("acknowledged"))-acknowledged, len(s.units("failed"))-failed, len(o.lost), o.terms, o.recoveries)
-	return o
-}
-
-// crash is a step that is repeated once if it loses a response that the application cannot do without.
-// Acknowledged work is checked both times.
-func (s *site) crash(name string, do func()) outcome {
-	s.t.Helper()
-	before := s.logged(s.app.lostResponse...)
-	o := s.step(name, do)
-	if s.logged(s.app.lostResponse...) > before {
-		return s.step(name+" again", do)
-	}
 	return o
 }
 
