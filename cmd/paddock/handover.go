@@ -21,8 +21,7 @@ tens of milliseconds.
 
 Pass client addresses or a connect string (default 127.0.0.1:2181). The servers are
 tried in turn until the leader is found. Its zoo.cfg must explicitly allow the
-four-letter word:
-4lw.commands.whitelist=hand
+four-letter word: append hand to 4lw.commands.whitelist, even if that has *.
 
 TLS settings are also read from CLIENT_JVMFLAGS.`,
 		Example: `  paddock handover zk1:2181 zk2:2181 zk3:2181`,
