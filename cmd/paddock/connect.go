@@ -63,6 +63,7 @@ func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {
 		return nil, err
 	}
 	a.Client.TLS = a.Settings.TLS()
+	a.DialAlternate = words.DialAlternate
 	return serverAddrs(ctx, append(a.servers, args...))
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"paddock/internal/config/credentials"
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/fixedlist"
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/quorum"
@@ -16,9 +17,7 @@ import (
 	"paddock/internal/server/ensemble"
 )
 
-var errEnsembleWentOn = errors.New("the server list contains only this server, but its ensemble continued without it, " +
-	"and may have writes that it lacks. To shrink the ensemble, start all servers with the old list, wait until this one is serving, " +
-	"and stop the others before you shorten the list. To run standalone without those writes, remove the server.N line")
+var errEnsembleWentOn = errors.New(diag.CauseShrunkList + ". " + diag.RemedyShrunkList)
 
 // checkShrunkList applies the rule for edited lists to a former member whose list has only its own line, and
 // which would therefore run as a single server (docs/internals/consensus.md#edited-server-lists). That server would

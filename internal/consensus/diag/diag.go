@@ -16,6 +16,21 @@ import (
 // RemedyQuorumSecurity ends the response to redy if TLS or SASL between the servers fails.
 const RemedyQuorumSecurity = "Give all servers matching sslQuorum, ssl.quorum.* and quorum.auth.* settings, with valid certificates and credentials, and restart those that you change"
 
+// The doctor recognizes these parts of the response to redy, to merge it with the finding for its cause.
+const (
+	CauseListChange  = "it is waiting to avoid a split brain after a server list change"
+	RemedyNoQuorum   = "Start those servers if they are down; otherwise check their server.N lines, DNS and the firewall for their election ports"
+	RemedyQuorumPort = "If this persists, open the quorum port (the first port of each server.N line) in the firewall between all servers, and check that their server.N lines agree"
+	RemedyUnknown    = "If this persists, read the logs of this server and of the leader"
+)
+
+// A server exits with this cause and remedy, and the doctor repeats them.
+const (
+	CauseShrunkList  = "the server list contains only this server, but its ensemble continued without it, and may have writes that it lacks"
+	RemedyShrunkList = "Put the old server.N lines back and start it. To shrink the ensemble, start all servers with the old list, wait until this one is serving, " +
+		"and stop the others before you shorten the list. To run standalone without those writes, remove the server.N line"
+)
+
 // Diagnostics is the answer to diag, in JSON: what paddock doctor needs and Apache's words lack.
 // A server without a leader answers too. It names no path and no session.
 type Diagnostics struct {

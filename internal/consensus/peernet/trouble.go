@@ -94,13 +94,16 @@ func isTimeout(err error) bool {
 	return ok && e.Timeout()
 }
 
+// TLSFails is the Summary of a failed TLS handshake. The doctor looks for it in the response to redy.
+const TLSFails = "TLS fails"
+
 // Summary returns the kind of an error of either port. The text has no name and no address.
 func Summary(err error) string {
 	plain, isPlain := errors.AsType[plainError](err)
 	dns, isDNS := errors.AsType[*net.DNSError](err)
 	switch {
 	case plain == errTLS:
-		return "TLS fails"
+		return TLSFails
 	case plain == errSASL:
 		return "SASL fails"
 	case isPlain:

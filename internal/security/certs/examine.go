@@ -22,6 +22,7 @@ import (
 type Problem struct {
 	Text, Advice string
 	Certain      bool // it does not depend on what the peers trust, or on their view of DNS
+	Skipped      bool // it concerns an entry that the server does not use
 }
 
 // Examine does what the start of a server does with its stores, and returns what the server would warn of.
@@ -38,7 +39,7 @@ func Examine(ctx context.Context, settings tlsconf.Settings, dns Resolver) ([]De
 	var problems []Problem
 	for _, st := range s.stores.Load().all() {
 		for _, err := range st.skipped {
-			problems = append(problems, Problem{Text: err.Error(), Advice: "The server leaves this entry out. Remove it if no peer needs it."})
+			problems = append(problems, Problem{Text: err.Error(), Advice: "The server leaves this entry out. Remove it if no peer needs it.", Skipped: true})
 		}
 	}
 	return s.deadlines(time.Now()), append(problems, s.rehearse(ctx)...), nil
@@ -53,7 +54,7 @@ func (s *Source) rehearse(ctx context.Context) (problems []Problem) {
 		if err == nil {
 			return
 		}
-		p := Problem{fmt.Sprintf("%s: %s: %v", s.stores.Load().of(use).files.Keys, who, err), advice, certain}
+		p := Problem{Text: fmt.Sprintf("%s: %s: %v", s.stores.Load().of(use).files.Keys, who, err), Advice: advice, Certain: certain}
 		if !slices.Contains(problems, p) {
 			problems = append(problems, p)
 		}
@@ -96,7 +97,7 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 		chains, err := st.of(p).trust.verify(sent, p, time.Now())
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 			add(p, false, err, "the own "+st.of(p).files.Trust.String()+" refuses it",
-				"Members with this trust store refuse the server. Add its authority there, or the missing issuers to the key store.")
+				"Members with this trust store refuse the server. Get a certificate from a CA that they trust, add its CA to every trust store, or add the missing issuers to the key store.")
 		} else if err != nil {
 			add(p, true, err, "the other members will refuse it", adviceIssue)
 		} else {

@@ -91,7 +91,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case guards.RecoveryWaits != "":
 		r.Cause, wait = "its recovery is blocked", guards.RecoveryWaits
 	case guards.Waits != "":
-		r.Cause, wait = "it is waiting to avoid a split brain after a server list change", guards.Waits
+		r.Cause, wait = diag.CauseListChange, guards.Waits
 	case guards.MembersWait != "":
 		wait = guards.MembersWait
 	case n.opt.EmptyWait != "" && s.Role == proto.Looking && !n.hasServed.Load():
@@ -103,19 +103,19 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case slices.ContainsFunc(r.Missing, func(m Missing) bool { return peernet.IsSecurityError(m.Err) }):
 		r.Remedy = diag.RemedyQuorumSecurity
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
-		wait = "too few voters answer (no quorum). Start those servers if they are down; otherwise check their server.N lines, DNS and the firewall for their election ports"
+		wait = "too few voters answer (no quorum). " + diag.RemedyNoQuorum
 		r.LastResort = n.offerRecovery(r.Missing, guards.Last)
 	case guards.VoterLacksLog:
 		wait = "the voters that have the latest writes are missing an earlier transaction log. " + digestcheck.AdviceGap
 	case s.Role != proto.Looking && len(r.Missing) > 0 && s.Stage != zab.Synchronization, len(r.Missing) == 1 && n.ballots.Connected(r.Missing[0].Sid): // elections work
-		r.Remedy = "If this persists, open the quorum port (the first port of each server.N line) in the firewall between all servers, and check that their server.N lines agree"
+		r.Remedy = diag.RemedyQuorumPort
 	}
 	if wait != "" {
 		cause, remedy, _ := strings.Cut(wait, ". ")
 		r.Cause += ": " + cause
 		r.Remedy = remedy
 	}
-	r.Remedy = cmp.Or(r.Remedy, "If this persists, read the logs of this server and of the leader")
+	r.Remedy = cmp.Or(r.Remedy, diag.RemedyUnknown)
 	return r
 }
 
@@ -125,7 +125,7 @@ func (n *node) offerRecovery(missing []Missing, last proto.Zxid) string {
 	if last == 0 && n.opt.State.Managed == nil || n.isQuorumWithout(silent) { // a container can also recover from a backup
 		return ""
 	}
-	const onlyIf = ". Only if they are permanently lost, along with any writes that only they have, "
+	const onlyIf = ". Only if the missing voters are permanently lost, along with any writes that only they have, "
 	if n.opt.State.Managed != nil {
 		return onlyIf + `run "paddock container recover"`
 	}

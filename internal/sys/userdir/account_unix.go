@@ -114,10 +114,3 @@ func Explain(err error) error {
 	}
 	return err
 }
-
-// OwnerCannotWrite reports whether the owner of home, whose id it returns, cannot create files in dir.
-func OwnerCannotWrite(home, dir string) (uid uint32, denied bool) {
-	var h, d unix.Stat_t
-	found := unix.Stat(home, &h) == nil && unix.Stat(dir, &d) == nil
-	return h.Uid, found && h.Uid != 0 && !accountOf(&h).may(&d, write|search)
-}

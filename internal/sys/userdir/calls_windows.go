@@ -42,5 +42,14 @@ func RemoveAll(name string) error { return os.RemoveAll(name) }
 // SetTime sets both times of a file.
 func SetTime(name string, t time.Time) error { return os.Chtimes(name, t, t) }
 
-// OwnerCannotWrite reports false.
-func OwnerCannotWrite(home, dir string) (uid uint32, denied bool) { return 0, false }
+// A User is an account. Nothing is known of its permissions on Windows.
+type User struct{ UID, GID int }
+
+// Owner returns the zero User.
+func Owner(path string) User { return User{} }
+
+// CannotWrite reports false.
+func (User) CannotWrite(path string) bool { return false }
+
+// CannotRead reports false.
+func (User) CannotRead(path string) bool { return false }

@@ -3,13 +3,17 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/quorum"
+	"paddock/internal/data/datadir"
 	"paddock/internal/ops/probe/words"
 )
 
@@ -48,6 +52,11 @@ func (e *exam) checkID(s *server) {
 	}
 }
 
+func (s *server) clientHost() string {
+	host, _, _ := net.SplitHostPort(s.addr)
+	return host
+}
+
 func (e *exam) runsHere(m quorum.Member) bool {
 	return slices.ContainsFunc(m.Addrs, func(a quorum.Addr) bool { return e.isHere(a.Host) })
 }
@@ -61,6 +70,10 @@ func (e *exam) checkAddresses(s *server) {
 		return
 	}
 	e.checkClashes(s, ownPorts(s))
+	if host := s.clientHost(); s.isDown() && !e.isHere(host) && !e.hasError(s, "myid", "addresses") {
+		e.find(failure, "addresses", s, "the client port is set to listen on %s, which is not an address of this machine", host).
+			advise("Correct clientPortAddress, secureClientPortAddress or the client address in its server.N line. Then start the server.")
+	}
 	if s.cfg.Distributed() {
 		e.checkLines(s, s.cfg.Ensemble.ServerID, s.cfg.Ensemble.Members)
 	}
@@ -147,6 +160,17 @@ func (e *exam) checkPorts(s *server) {
 	if !s.isDown() || e.skips("ports") || e.hasError(s, "addresses") { // a server listens while it waits for its name to resolve
 		return
 	}
+	running, _ := datadir.ReadServerNote(s.cfg.DataDir)
+	if addr := cmp.Or(running.Addr, running.SecureAddr); addr != "" {
+		if words.HungUp(s.failed["srvr"]) && !e.skips("server") { // checkState reports it
+			return
+		}
+		if e.probe(s.addr) != nil {
+			e.find(failure, "ports", s, "nothing responds at %s, and dataDir is in use by a server that listens on %s", s.addr, addr).
+				advise("If that is this server, restart it to apply zoo.cfg, or check the firewall. Otherwise give each server its own dataDir.")
+			return
+		}
+	}
 	for _, p := range slices.Backward(ownPorts(s)) { // client ports first
 		if isWildcard(p.host) {
 			p.host = "127.0.0.1"
@@ -162,8 +186,9 @@ func (e *exam) checkPorts(s *server) {
 
 // checkPeers dials the ports that this member needs: all election ports, and the leader's quorum port.
 func (e *exam) checkPeers(s *server) {
-	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server") // checkState reports the server's own reason
-	if !s.cfg.Distributed() || e.skips("peers") || knowsWhy {
+	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server")      // checkState reports the server's own reason
+	failsSecurity := strings.HasSuffix(s.notReady, diag.RemedyQuorumSecurity) // that advice omits stopped peers
+	if !s.cfg.Distributed() || e.skips("peers") || (knowsWhy && !failsSecurity) {
 		return
 	}
 	var ports []port
@@ -197,7 +222,7 @@ func (e *exam) checkPeers(s *server) {
 // reportsDown reports whether m has a finding of its own because it does not respond.
 func (e *exam) reportsDown(m quorum.Member) bool {
 	return !e.skips("server") && slices.ContainsFunc(e.servers, func(s *server) bool {
-		host, _, _ := net.SplitHostPort(s.addr)
+		host := s.clientHost()
 		onItsHost := !e.isHere(host) && e.sameHost(host, m.Addrs[0].Host)
 		return s.isDown() && (hasID(m.ID)(s) || onItsHost)
 	})

@@ -65,7 +65,7 @@ func (e *exam) diagAfterSession(s *server) *diag.Diagnostics {
 		return s.diag
 	}
 	c.Close()
-	text, err := e.Ask(e.ctx, s.addr, "diag")
+	text, err := s.client.Ask(e.ctx, s.addr, "diag")
 	if err != nil {
 		return s.diag
 	}

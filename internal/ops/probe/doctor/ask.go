@@ -35,6 +35,10 @@ func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
 	var err error
 	s.Srvr, err = e.Srvr(e.ctx, s.addr)
+	s.client, s.atLimit = e.AvoidLimit(e.ctx, s.addr, err)
+	if s.atLimit {
+		s.Srvr, err = s.client.Srvr(e.ctx, s.addr)
+	}
 	if s.up = err == nil || err == words.ErrNotServing; !s.up {
 		s.failed["srvr"] = err
 		return
@@ -46,11 +50,11 @@ func (e *exam) askServer(s *server) {
 		e.askDiag(s)
 	}
 	if s.Mode == "" {
-		s.notReady, _ = e.Redy(e.ctx, s.addr) // Apache's server gives no reason
+		s.notReady, _ = s.client.Redy(e.ctx, s.addr) // Apache's server gives no reason
 		return
 	}
 	if s.Paddock {
-		if s.notReady, err = e.Redy(e.ctx, s.addr); err != nil {
+		if s.notReady, err = s.client.Redy(e.ctx, s.addr); err != nil {
 			s.failed["redy"] = err
 		}
 	}
@@ -63,14 +67,14 @@ func (e *exam) askServer(s *server) {
 		e.askClients(s)
 	}
 	if s.diag == nil && s.Paddock && s.Mode != "standalone" { // the default whitelist lacks diag
-		rival, _ := e.Alarms(e.ctx, s.addr)
+		rival, _ := s.client.Alarms(e.ctx, s.addr)
 		s.rival = strings.TrimSuffix(rival, ". "+zab.RivalRemedy)
 	}
 }
 
 // ask passes the answer to a word to read. It records a failure in s.failed, and reports success.
 func (e *exam) ask(s *server, word string, read func(text string) error) bool {
-	text, err := e.Ask(e.ctx, s.addr, word)
+	text, err := s.client.Ask(e.ctx, s.addr, word)
 	if err == nil || err == words.ErrNoAnswer && word == "hash" { // a young server has no digests
 		err = read(text)
 	}
@@ -113,7 +117,7 @@ func (e *exam) askClock(s *server) (*offset, error) {
 	}
 	defer c.Close()
 	after := e.now()
-	cons, err := e.Ask(e.ctx, s.addr, "cons")
+	cons, err := s.client.Ask(e.ctx, s.addr, "cons")
 	for _, listed := range words.Conns(cons) {
 		if listed.Session == c.SessionID().String() {
 			return clockOffset(before, listed.Since, after), nil
@@ -125,7 +129,7 @@ func (e *exam) askClock(s *server) (*offset, error) {
 func (e *exam) openSession(s *server) (*zk.Client, error) {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
-	return zk.Connect(ctx, s.addr, zk.WithDialer(e.Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
+	return zk.Connect(ctx, s.addr, zk.WithDialer(s.client.Connect), zk.WithReadOnly(), zk.WithConnectRounds(1))
 }
 
 // offset bounds how far a server's clock is ahead of this machine's.
@@ -140,7 +144,7 @@ func clockOffset(before, theirs, after time.Time) *offset {
 func (e *exam) presentedChain(s *server) []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
-	c, err := e.Connect(ctx, s.addr)
+	c, err := s.client.Connect(ctx, s.addr)
 	if err != nil {
 		return nil
 	}

@@ -2,7 +2,85 @@
 
 package doctor
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"paddock/internal/consensus/diag"
+)
+
+// noLeaderCauses returns the earlier findings that explain why s runs without a leader.
+func (e *exam) noLeaderCauses(s *server) (causes []*Finding) {
+	if !s.up || (s.role() != "" && s.Mode != "read-only") || e.skips("server") {
+		return nil
+	}
+	_, remedy, _ := strings.Cut(s.notReady, ". ")
+	noQuorum := remedy == "" || strings.HasPrefix(remedy, diag.RemedyNoQuorum) // Apache ZooKeeper gives no reason
+	cannotConnect := noQuorum || remedy == diag.RemedyQuorumPort || remedy == diag.RemedyUnknown
+	quorumRuns := e.isMajority(s, func(o *server) bool { return o.up })
+	for i, f := range e.report.Findings {
+		var explains bool
+		switch {
+		case remedy == diag.RemedyQuorumSecurity: // only one side of a handshake knows why it failed
+			explains = f.Advice == remedy+"."
+		case strings.HasPrefix(s.notReady, diag.CauseListChange):
+			explains = strings.Contains(f.Advice, adviceMembers)
+		case f.Server == s.name && f.Check == "peers":
+			explains = noQuorum
+		case f.Server == s.name && f.Check == "certificates":
+			explains = s.notReady == "" && e.badQuorumCert && f.Level == failure
+		case quorumRuns:
+			explains = cannotConnect && f.Server == s.name && f.Advice == adviceMembers
+		case noQuorum:
+			stopped := slices.ContainsFunc(e.servers, func(o *server) bool { return o.name == f.Server && o.isStopped() })
+			explains = stopped && f.Level == failure && !f.secondary
+		}
+		if explains {
+			causes = append(causes, &e.report.Findings[i])
+		}
+	}
+	return causes
+}
+
+// isMajority reports whether the servers that match are more than half of the voters that s lists.
+// A server counts as a voter unless its id shows otherwise.
+func (e *exam) isMajority(s *server, match func(*server) bool) bool {
+	matches, voters := 0, len(e.servers)
+	if s.members() != nil {
+		voters = len(s.members().Voters())
+	}
+	for _, o := range e.servers {
+		id, known := o.id()
+		if match(o) && (!known || s.members() == nil || s.members().IsVoter(id)) {
+			matches++
+		}
+	}
+	return matches > voters/2
+}
+
+// addSymptom adds the reason why s has no leader to the findings for its causes. It quotes the whole reason,
+// which may reveal a second cause.
+func (e *exam) addSymptom(causes []*Finding, s *server) {
+	reason, remedy, _ := strings.Cut(cmp.Or(s.notReady, "it is not in sync with a leader"), ". ")
+	remedy = s.withNames(remedy)
+	recovery, offersRecovery := strings.CutPrefix(remedy, diag.RemedyNoQuorum+". ")
+	mayHaveData := func(o *server) bool { return !o.isStopped() || o.snapshotSize > 0 || (o.cfg != nil && e.skips("logs")) }
+	for _, f := range causes {
+		if !strings.Contains(f.Problem, reason) {
+			f.Problem += "; meanwhile, on " + s.String() + ": " + reason
+		}
+		switch {
+		case strings.Contains(f.Advice, remedy):
+		case strings.HasPrefix(reason, diag.CauseListChange): // it comes first, because the server knows who has the newest data
+			f.Advice = remedy + ". " + f.Advice
+		case remedy == diag.RemedyQuorumPort:
+			f.Advice += " " + remedy + "."
+		case offersRecovery && f.Advice == adviceStart && !e.isMajority(s, mayHaveData):
+			f.Advice += " " + recovery + "."
+		}
+	}
+}
 
 // mergeSplitBrain leaves one finding for a split brain. The two sides always differ in membership
 // and data, and the usual advice for a digest mismatch would discard one side's writes.

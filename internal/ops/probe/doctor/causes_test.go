@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,7 +46,8 @@ func TestStoppedServersComeFirst(t *testing.T) {
 
 		e.Stop(2)
 		time.Sleep(time.Minute)
-		newClinic(t).finds(files(e), second, third, noLeader+".*no quorum")
+		newClinic(t).finds(files(e), second+".*on server.1: .*no quorum", third+".*no quorum")
+		has(t, newClinic(t).finds(e.Addr(), "error server .*no quorum", "error server .*no quorum"), "\n1 error, 0 warnings")
 		newClinic(t).finds(e.Server(2).ConfigFile(), second, "error peers .* server.3 is unreachable")
 	})
 }
@@ -82,4 +84,69 @@ func TestConnectionLeakIncludesItsRefusals(t *testing.T) {
 		text := newClinic(t).finds(e.Addr(), leak, leak, leak)
 		has(t, text, `\nwarning \[connections\] `+e.Addr(1)+", "+e.Addr(2)+", "+e.Addr(3)+`: .*\n .*\nnot checked .*\n0 errors, 1 warning\n$`)
 	})
+}
+
+func TestRecoveryIsOfferedOnlyIfTheDataMayBeLost(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		e.Leader()
+		connect(t, e.Addr(1)).Close()
+		e.Stop(2)
+		e.Stop(3)
+		time.Sleep(time.Minute)
+		has(t, newClinic(t).finds(e.Addr(), "error server", "error server"), "permanently lost.*server recover .* --gone 2,3")
+		if text := newClinic(t).finds(files(e), "error server", "error server"); strings.Contains(text, "server recover") {
+			t.Errorf("the stopped servers have their data, but got:\n%s", text)
+		}
+	})
+}
+
+func TestQuorumCertificateOfAnotherCA(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		opt := options("sslQuorum=true")
+		maps.Copy(opt.Settings, certtest.NewCA(t).Keys("ssl.quorum.", certtest.NewCA(t).Issue("member", certtest.Hosts("127.0.0.1"))))
+		opt.Hooks.Security = seclibs.Libraries{}
+		e := servertest.NewEnsemble(t, "ppp", opt)
+		e.Start(1)
+		time.Sleep(30 * time.Second)
+		file := e.Server(1).ConfigFile()
+		newClinic(t).finds(file, noLeader+".*no quorum", "warning certificates .* refuses it") // no peer has rejected it yet
+		e.Start(2, 3)
+		time.Sleep(30 * time.Second)
+		newClinic(t).finds(file+","+e.Addr(2, 3), "error certificates .* refuses it.* TLS fails")
+
+		e.Stop(3) // a second cause
+		time.Sleep(30 * time.Second)
+		newClinic(t).finds(file, "error peers .* server.3 is unreachable", "error certificates .* refuses it")
+	})
+}
+
+func TestEditedServerListIsOneFinding(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		e.Start()
+		e.Leader()
+		connect(t, e.Addr(1)).Close()
+		e.Stop(1)
+		e.Leader()
+		const asEnsemble = "standaloneEnabled=false"
+		file := e.Server(1).ConfigFile()
+		write(t, file, strings.NewReplacer(e.Members[1], asEnsemble, e.Members[2], "").Replace(read(t, file)))
+		e.Start(1)
+		time.Sleep(30 * time.Second)
+		newClinic(t).finds(e.Addr(), "error members "+e.Addr(1)+": .* different membership.* waiting to avoid a split brain")
+
+		e.Stop(1)
+		newClinic(t).finds(file, "error server .* does not respond")
+		write(t, file, strings.Replace(read(t, file), asEnsemble, "", 1))
+		newClinic(t).finds(file, "error members .* its ensemble continued without it")
+		write(t, file, strings.Replace(read(t, file), e.Members[0], "", 1))
+		newClinic(t).finds(file, "error server .* does not respond")
+	})
+}
+
+func TestClientAddressOfAnotherHost(t *testing.T) {
+	file := writeConfig(t, t.TempDir(), "clientPortAddress=192.0.2.2")
+	newClinic(t).finds(file, "error addresses .* listen on 192.0.2.2, which is not an address of this machine")
 }

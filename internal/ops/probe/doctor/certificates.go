@@ -11,8 +11,10 @@ import (
 	"io/fs"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
+	"paddock/internal/consensus/peernet"
 	"paddock/internal/security/certs"
 	"paddock/internal/security/tlsconf"
 )
@@ -71,20 +73,34 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 		return
 	}
 	deadlines, problems, err := certs.Examine(e.ctx, settings, dns{e})
-	if err != nil {
-		e.badQuorumCert = e.badQuorumCert || settings.Member && !errors.Is(err, fs.ErrPermission)
-		e.find(failure, "certificates", s, "%v", err).
-			advise("Renew or correct the key store or trust store before the next start. If permission is denied, " + asServerUser + ".")
-		return
+	var files []string
+	for _, store := range []tlsconf.Store{settings.KeyStore, settings.TrustStore, settings.ClientKeyStore, settings.ServerTrustStore} {
+		files = append(files, store.Location, store.CertificatePath, store.PasswordPath)
 	}
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		e.reportDenied(s, "certificates", err.Error(), files...)
+	case err != nil:
+		e.badQuorumCert = e.badQuorumCert || settings.Member
+		e.find(failure, "certificates", s, "%v", err).advise("Renew or correct the key store or trust store before the next start.")
+	case s.isStopped():
+		e.reportUnreadable(s, "certificates", files...)
+	}
+	cause, _, _ := strings.Cut(s.notReady, ". ")
+	leftOut := s.up && s.role() == "" && cause == "" && len(e.withRole("leader")) > 0 // Apache ZooKeeper gives no cause
+	rejected := settings.Member && (leftOut || strings.Contains(cause, peernet.TLSFails))
 	for _, p := range problems {
+		if rejected && !p.Certain && !p.Skipped {
+			p.Certain = true
+			p.Text = strings.TrimSuffix(p.Text+"; "+cause, "; ")
+		}
 		level := warning
 		if p.Certain {
 			level = failure
 		}
 		if p.Certain && settings.Member {
 			e.badQuorumCert = true
-			p.Advice += " Check the certificates of the other members too."
+			p.Advice += " Check the certificates and TLS settings of the other members too, and restart those that you change."
 		}
 		e.find(level, "certificates", s, "%s", p.Text).advise(p.Advice)
 	}

@@ -6,12 +6,14 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/observe/usage"
+	"paddock/internal/ops/probe/words"
 )
 
 // One look cannot show growth, so a leak is a count that few programs need.
@@ -53,6 +55,22 @@ func (c client) host() string { return c.Addr[:max(0, strings.LastIndexByte(c.Ad
 const adviceConnections = "Check that host for a program that opens clients and does not close them. " +
 	"If the address is a proxy's, check that maxClientCnxns is high enough."
 
+// limitAdvice is for a server that refuses connections from this host.
+func (s *server) limitAdvice() string {
+	_, port, _ := net.SplitHostPort(s.addr)
+	return fmt.Sprintf(`List the connections with "sudo ss -tnp sport = :%s or dport = :%[1]s", here or on the server's host. Restart the program that has the most, or raise the limit.`, port)
+}
+
+// reportHangUp reports a server that closes the doctor's connections, and so cannot say why.
+func (e *exam) reportHangUp(level string, s *server) {
+	if s.cfg != nil && s.cfg.MaxCnxns > 0 && e.TLS == nil {
+		e.find(level, "server", s, "the port is open, but closes new connections: the server has probably reached maxCnxns=%d", s.cfg.MaxCnxns).advise(s.limitAdvice())
+		return
+	}
+	e.find(level, "server", s, "the port is open, but closes this host's connections: the server is at a connection limit (maxClientCnxns, maxCnxns), or this is not a client port that matches your TLS flags").
+		advise(s.limitAdvice() + " If there are only a few connections, check the port: secureClientPort requires --tls, and clientPort does not accept it.")
+}
+
 func (e *exam) checkConnections(s *server) {
 	byHost := map[string]int{}
 	for _, c := range s.clients {
@@ -62,6 +80,7 @@ func (e *exam) checkConnections(s *server) {
 	if s.failed["conf"] != nil && s.cfg != nil {
 		limit = s.cfg.MaxClientCnxns
 	}
+	before := len(e.report.Findings)
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
 		switch n := byHost[host]; {
 		case limit > 0 && near(int64(n), int64(limit)):
@@ -69,6 +88,9 @@ func (e *exam) checkConnections(s *server) {
 		case n >= manyConnections:
 			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(adviceConnections)
 		}
+	}
+	if s.atLimit && len(e.report.Findings) == before { // the whitelist may hide the connections or the limit
+		e.find(warning, "connections", s, "%s", words.AtLimit).advise(s.limitAdvice())
 	}
 }
 

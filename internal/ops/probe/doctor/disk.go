@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
-	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -85,22 +84,23 @@ func (e *exam) checkFlush(s *server) {
 		level = failure
 	}
 	dir := e.filesOf(s.cfg.DataLogDir)
-	for _, files := range []string{datadir.Files(s.cfg.DataDir), datadir.Files(s.cfg.DataLogDir)} {
-		if uid, denied := userdir.OwnerCannotWrite(s.cfg.DataDir, files); denied {
-			e.find(level, "disk", s, "the owner of dataDir cannot write to %s", files).advise(fmt.Sprintf("As root, run: chown -RH %d %s", uid, files))
-			return
-		}
+	denied := e.reportDataAccess(s, level, s.cfg.DataDir) || e.reportDataAccess(s, level, s.cfg.DataLogDir)
+	if denied {
+		return
 	}
 	if free, err := e.fs.Free(dir); err == nil && free < leastRoom {
 		e.unchecked(s, "fsync latency was not measured, because disk space is too low", "disk")
 		return
 	}
+	uid := s.user().UID
+	mayBeServerUser := uid == 0 || uid == os.Geteuid() || s.serviceUID() == os.Geteuid() || s.container != nil
 	switch median, err := e.measureFlush(dir); {
-	case errors.Is(err, fs.ErrPermission) && s.state() == "down":
+	case errors.Is(err, fs.ErrPermission) && s.isStopped() && mayBeServerUser:
 		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).
 			advise("Make sure that the server's user owns that directory and can write to it. Then start the server.")
+		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
-		e.unchecked(s, "the data directory is not writable: fix its owner or mode, or "+asServerUser+": "+err.Error(), "disk")
+		e.unchecked(s, s.permissionHint(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
 			advise("Free up disk space, remount the disk read-write, or replace it. Then start the server if it is down.")

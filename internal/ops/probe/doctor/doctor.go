@@ -104,6 +104,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 		e.checkServer(s)
 	}
 	e.checkEnsemble()
+	e.report.joinEvidence()
 	// A state is often the symptom of another finding, or of another server being down.
 	for _, up := range []bool{false, true} {
 		for _, s := range e.servers {
@@ -114,7 +115,6 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	}
 	e.checkRefusals()
 	e.report.mergeSplitBrain()
-	e.report.joinEvidence()
 	e.judgeTrials()
 	if err := ctx.Err(); err != nil { // the findings are then those of failed reads
 		return nil, err
@@ -134,6 +134,7 @@ func (e *exam) checkServer(s *server) {
 		e.checkPorts(s)
 		e.checkPeers(s)
 		e.checkFlush(s)
+		e.checkAccess(s)
 		e.checkFiles(s)
 	} else {
 		e.unchecked(s, needsConfig, "config", "ports", "logs")

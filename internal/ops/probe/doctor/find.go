@@ -20,6 +20,7 @@ import (
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/container/image"
 	"paddock/internal/ops/probe/members"
+	"paddock/internal/ops/probe/words"
 )
 
 // findServers fills e.servers and asks them. If only one is named, it adds the other members.
@@ -37,9 +38,20 @@ func (e *exam) findServers() {
 		}
 	}
 	e.askAll(e.servers)
+	for _, s := range e.servers {
+		// A zoo.cfg that was copied from another member may still have that member's client address.
+		if s.cfg != nil && s.liveMembers != nil && s.liveID != s.cfg.Ensemble.ServerID && !e.isHere(s.clientHost()) {
+			s.live = live{failed: map[string]error{"srvr": fmt.Errorf("%s belongs to %s", s.addr, s)}}
+		}
+	}
 	if len(e.servers) == 1 && e.servers[0].members() != nil {
 		others := e.otherMembers(e.servers[0])
 		e.askAll(others)
+		for _, s := range others {
+			if words.HungUp(s.failed["srvr"]) {
+				e.reportHangUp(note, s) // only a note, because the address may be a guess
+			}
+		}
 		// A firewall may hide them from this machine alone. checkCoverage names them.
 		e.servers = append(e.servers, slices.DeleteFunc(others, func(s *server) bool { return !s.up })...)
 	}
@@ -64,8 +76,7 @@ func (e *exam) addFile(file string) {
 	for _, p := range problems {
 		switch {
 		case strings.Contains(p.Reason, fs.ErrPermission.Error()):
-			e.find(failure, "config", s, "%s", within(file, p.Error())).
-				advise("First " + asServerUser + ". If that fails too, give that user access.")
+			e.reportDenied(s, "config", within(file, p.Error()), p.File)
 		case filepath.Base(p.File) == "myid":
 			e.find(failure, "myid", s, "%v", p).advise(adviceMyID)
 		default:
@@ -125,9 +136,8 @@ func (e *exam) listensAt(s *server, addr string) bool {
 // otherMembers returns the members in s's list whose client address is stated or likely.
 func (e *exam) otherMembers(s *server) (others []*server) {
 	id, _ := s.id()
-	host, _, _ := net.SplitHostPort(s.addr)
 	for _, m := range s.members().Members {
-		if m.ID == id || m.Reach() != quorum.Network && !e.isHere(host) {
+		if m.ID == id || m.Reach() != quorum.Network && !e.isHere(s.clientHost()) {
 			continue
 		}
 		addr := members.ClientAddr(s.members(), m, e.TLS != nil, s.addr, e.sameHost)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
@@ -22,6 +23,7 @@ import (
 // readLineage finds the lineage that a member would start with. t is its tree, at last.
 func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last proto.Zxid) {
 	if !s.cfg.Distributed() {
+		e.checkShrunkList(s, src, t, last)
 		return
 	}
 	d, err := src.Notes().ReadLineage()
@@ -38,6 +40,18 @@ func (e *exam) readLineage(s *server, src *storage.Source, t *tree.Tree, last pr
 		s.storedCard.Earlier = []lineage.Txn{d.Eldest}
 	}
 	s.history = &history{files: src, last: last, eldest: d.Eldest, snapshotEnd: d.Lineage().SnapshotEnd.Txn, doubted: d.Doubted()}
+}
+
+// checkShrunkList reports a former member that has refused to run standalone. On refusing, the server saves its last zxid as BehindAt.
+func (e *exam) checkShrunkList(s *server, src *storage.Source, t *tree.Tree, last proto.Zxid) {
+	_, listed := s.cfg.Ensemble.Members.Member(s.cfg.Ensemble.ServerID)
+	d, err := src.Notes().ReadLineage()
+	if err != nil || !listed || s.up {
+		return
+	}
+	if behindAt := treefile.WithTree(d, t, last).Lineage().BehindAt; behindAt != 0 && behindAt == last {
+		e.find(failure, "members", s, "%s", diag.CauseShrunkList).advise(diag.RemedyShrunkList + ".")
+	}
 }
 
 func (e *exam) noteError(s *server, err error) {

@@ -26,7 +26,7 @@ func TestUnreadableMyIDIsNotMissing(t *testing.T) {
 		must(t, syscall.Seteuid(nobody))
 		defer func() { must(t, syscall.Seteuid(0)) }()
 	}
-	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "sudo -u USER")
+	has(t, offline(t).finds(file, "error config .*myid: .*permission denied"), "sudo paddock doctor "+file)
 }
 
 // This test must not be parallel either.
@@ -39,9 +39,9 @@ func TestUnwritableDataDirectory(t *testing.T) {
 	if os.Geteuid() == 0 {
 		const nobody = 65534
 		must(t, os.Chown(dir, nobody, nobody))
-		has(t, c.finds(file, "error disk .* the owner of dataDir cannot write"), "chown -RH 65534 "+files)
-		must(t, os.Chown(files, nobody, nobody))
 		must(t, os.Chmod(filepath.Dir(dir), 0o755))
+		has(t, c.finds(file, `error disk .* the server's user \(uid 65534\) cannot write`), "chown -RH 65534 "+files)
+		must(t, os.Chown(files, nobody, nobody))
 		must(t, syscall.Seteuid(nobody))
 		defer func() { must(t, syscall.Seteuid(0)) }()
 	}

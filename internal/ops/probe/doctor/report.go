@@ -46,7 +46,6 @@ type Unchecked struct {
 }
 
 const needsConfig = "these checks need the server's zoo.cfg, on its host"
-const asServerUser = `put "sudo -u USER" before this command, with the server's user (zookeeper for the deb and rpm)`
 
 // The levels of findings.
 const (

@@ -4,6 +4,8 @@ package doctor
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"strings"
@@ -22,9 +24,12 @@ func (e *exam) checkStart(s *server) {
 		e.checkStore(s, settings)
 	}
 	for _, err := range refusals {
-		if !stores.explains(err) {
-			e.find(failure, "config", s, "%s", within(s.name, err.Error())).
-				advise("Correct this, or paddock does not start. If permission is denied, " + asServerUser + ".")
+		switch problem := within(s.name, err.Error()); {
+		case stores.explains(err):
+		case errors.Is(err, fs.ErrPermission):
+			e.reportDenied(s, "config", problem, s.cfg.SASL.JAASFile)
+		default:
+			e.find(failure, "config", s, "%s", problem).advise("Correct this, or paddock does not start.")
 		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 	"paddock/proto"
 )
 
+const adviceStart = `Start each stopped server. If it ran as paddock's systemd service, run "sudo systemctl start paddock" on its host, and "sudo journalctl -u paddock -n 20" if it stops. ` +
+	"If it is running, check the address and the firewall."
+
 func (s *server) state() string {
 	switch {
 	case s.addr == "":
@@ -28,26 +31,42 @@ func (s *server) state() string {
 // isDown is like the state "down", but excludes a server that took part in a failed TLS handshake.
 func (s *server) isDown() bool { return s.state() == "down" && s.tlsError() == nil }
 
+// isStopped is like isDown, but also excludes a server that accepts connections and closes them.
+func (s *server) isStopped() bool { return s.isDown() && !words.HungUp(s.failed["srvr"]) }
+
+// downError returns why s is down. It omits the address if that is the server's name, so that equal findings print as one.
+func (s *server) downError() error {
+	if err, ok := errors.AsType[*net.OpError](s.failed["srvr"]); ok && s.cfg == nil {
+		return err.Err
+	}
+	return s.failed["srvr"]
+}
+
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
 	cause, remedy, hasRemedy := strings.Cut(s.notReady, ". ")
+	causes := e.noLeaderCauses(s)
 	switch {
 	case s.addr == "":
 		e.unchecked(s, "the server has no plain client port: use the flags for TLS", "memory", "watches", "connections", "library", "server")
 	case !s.up && e.hasError(s, "config", "myid", "addresses", "ports", "disk", "logs", "certificates"): // that is the cause
+	case !s.up && s.members() == nil && e.hasError(s, "members"): // likewise; see checkShrunkList
 	case s.tlsError() != nil:
 		e.find(failure, "server", s, "the server is running, but TLS fails: %v", s.tlsError()).
 			advise("Pass its CA with --tls-truststore and a client certificate that it trusts with --tls-keystore. Use a hostname that is in its certificate.")
 	case errors.As(s.failed["srvr"], new(*net.DNSError)):
 		e.find(failure, "server", s, "the hostname does not resolve").advise(adviceDNS)
+	case words.HungUp(s.failed["srvr"]):
+		e.reportHangUp(failure, s)
 	case !s.up:
-		e.find(failure, "server", s, "the server does not respond: %v", s.failed["srvr"]).
-			advise("Start it, and read its log if it stops. If it is running, check the address, the firewall, maxClientCnxns and TLS.")
+		e.find(failure, "server", s, "the server does not respond: %v", s.downError()).advise(adviceStart)
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
-	case s.role() == "" && e.hasError(s, "myid", "addresses", "peers", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
+	case s.role() == "" && e.hasError(s, "myid", "addresses", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
 	case remedy == diag.RemedyQuorumSecurity && e.badQuorumCert: // likewise
+	case len(causes) > 0:
+		e.addSymptom(causes, s)
 	case hasRemedy && e.hasAdvice(remedy+"."): // another member has the same problem
 	case hasRemedy:
 		isUp := func(id int64) bool {

@@ -17,7 +17,9 @@ import (
 
 // live is what a running server says. A field is zero if its word has failed.
 type live struct {
-	failed map[string]error // by word
+	failed  map[string]error // by word
+	client  words.Client     // reaches the server, even if atLimit
+	atLimit bool             // this host has reached maxClientCnxns
 
 	words.Srvr // its Mode is "" while the server serves no clients
 	up         bool

@@ -39,6 +39,8 @@ type Client struct {
 
 	// Dial, if not nil, replaces net.Dial.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// DialAlternate, if not nil, dials from another source address. See AvoidLimit.
+	DialAlternate func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // Ask sends a word to a server and returns the answer.

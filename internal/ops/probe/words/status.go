@@ -43,13 +43,27 @@ func (c Client) whyNotServing(ctx context.Context, addr string) string {
 	return ": " + reason
 }
 
+// whyDown explains an error from Srvr.
+func (c Client) whyDown(ctx context.Context, addr string, err error) string {
+	_, atLimit := c.AvoidLimit(ctx, addr, err)
+	switch {
+	case atLimit:
+		return AtLimit
+	case HungUp(err) && c.TLS == nil: // timing decides whether a close is seen as a reset
+		return ErrNotServer.Error()
+	case HungUp(err) && err != ErrNotServer:
+		return err.Error() + ": this is not a TLS port, or it has too many connections"
+	}
+	return err.Error()
+}
+
 // StatusOf asks one server. It also returns the answer to srvr, which is zero unless the server serves.
 func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
 	srvr, err := c.Srvr(ctx, addr)
 	if errors.Is(err, ErrNotServing) {
 		return Status{Addr: addr, State: NotReady, Reason: err.Error() + c.whyNotServing(ctx, addr)}, srvr
 	} else if err != nil {
-		return Status{Addr: addr, State: Down, Reason: err.Error()}, srvr
+		return Status{Addr: addr, State: Down, Reason: c.whyDown(ctx, addr, err)}, srvr
 	}
 	s := Status{Addr: addr, State: NotReady, Mode: srvr.Mode, Zxid: srvr.Zxid.String()}
 	if srvr.Mode == "read-only" {
