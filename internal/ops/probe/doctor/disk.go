@@ -97,7 +97,8 @@ func (e *exam) checkFlush(s *server) {
 	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission) && s.isStopped() && mayBeServerUser:
 		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).
-			advise("Make sure that the server's user owns that directory and can write to it. Then start the server.")
+			advise(fmt.Sprintf("The server's user needs write access. If that is this user, check that the disk is mounted, and run as root: "+
+				"mkdir -p %s && chown -RH %d %[1]s && chmod u+rwx %[1]s", shellQuote(datadir.Files(s.cfg.DataLogDir)), os.Geteuid()))
 		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, s.permissionHint(), "disk")
