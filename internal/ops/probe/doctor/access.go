@@ -138,12 +138,12 @@ func (e *exam) reportDenied(s *server, check, problem string, files ...string) {
 	}
 }
 
-// permissionHint is the reason for a check that lacks permission.
+// permissionHint says how to run a check that lacked permission.
 func (s *server) permissionHint() string {
 	if s.container != nil { // the image has no sudo
-		return "permission denied: exec into the container as the server's user"
+		return "exec into the container as the server's user"
 	}
-	return "permission denied: use sudo paddock doctor " + shellQuote(s.name)
+	return "use sudo paddock doctor " + shellQuote(s.name)
 }
 
 func shellQuote(path string) string {

@@ -58,7 +58,7 @@ const adviceConnections = "Check that host for a program that opens clients and 
 // limitAdvice is for a server that refuses connections from this host.
 func (s *server) limitAdvice() string {
 	_, port, _ := net.SplitHostPort(s.addr)
-	return fmt.Sprintf(`List the connections with "sudo ss -tnp sport = :%s or dport = :%[1]s", here or on the server's host. Restart the program that has the most, or raise the limit.`, port)
+	return fmt.Sprintf(`List the connections with "sudo ss -tnp sport = :%s or dport = :%[1]s", here or on the server's host. Restart the client that has the most, or raise the limit.`, port)
 }
 
 // reportHangUp reports a server that closes the doctor's connections, and so cannot say why.

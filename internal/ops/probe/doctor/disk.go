@@ -101,7 +101,7 @@ func (e *exam) checkFlush(s *server) {
 				"mkdir -p %s && chown -RH %d %[1]s && chmod u+rwx %[1]s", shellQuote(datadir.Files(s.cfg.DataLogDir)), os.Geteuid()))
 		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
-		e.unchecked(s, s.permissionHint(), "disk")
+		e.unchecked(s, "this user cannot write to "+dir+" (the server's user must): "+s.permissionHint(), "disk")
 	case err != nil:
 		e.find(failure, "disk", s, "a write in %s failed: %v", s.cfg.DataLogDir, err).
 			advise("Free up disk space, remount the disk read-write, or replace it. Then start the server if it is down.")

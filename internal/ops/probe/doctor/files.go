@@ -124,7 +124,7 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 
 func (e *exam) fileError(s *server, level, check string, err error) {
 	if errors.Is(err, fs.ErrPermission) {
-		e.unchecked(s, s.permissionHint(), check)
+		e.unchecked(s, plain(err)+": "+s.permissionHint(), check)
 	} else if level == warning {
 		e.find(level, check, s, "%s", plain(err)).advise("The server starts without this file. Check the disk, and make a backup.")
 	} else {
