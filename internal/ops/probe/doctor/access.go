@@ -87,6 +87,7 @@ func (e *exam) reportUnreadable(s *server, check string, files ...string) (found
 			default: // other programs may depend on its owner
 				f.advise(fmt.Sprintf("As root, install the acl package and run: setfacl -m u:%d:rX %s", u.UID, shellQuote(path)))
 			}
+			f.advise(s.onHost(f.Advice))
 		}
 	}
 	return found
@@ -121,7 +122,7 @@ func (e *exam) reportDataAccess(s *server, level, dir string) bool {
 	default:
 		return false
 	}
-	e.find(level, "disk", s, "the server's user (uid %d) cannot %s", u.UID, problem).advise(advice)
+	e.find(level, "disk", s, "the server's user (uid %d) cannot %s", u.UID, problem).advise(s.onHost(advice))
 	return true
 }
 
@@ -136,6 +137,14 @@ func (e *exam) reportDenied(s *server, check, problem string, files ...string) {
 		e.find(failure, check, s, "%s", problem).advise("If the server runs as your user, give that user read access. Otherwise leave the permissions as they are.")
 		e.unchecked(s, s.permissionHint(), check)
 	}
+}
+
+// onHost adapts advice on permissions to a container, whose image may lack the commands.
+func (s *server) onHost(advice string) string {
+	if s.container == nil {
+		return advice
+	}
+	return "Do this on the container's host, with the volume's path there. " + advice
 }
 
 // permissionHint says how to run a check that lacked permission.

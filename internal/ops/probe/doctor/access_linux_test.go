@@ -6,9 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/servertest"
 )
 
 func TestRootSeesWhatTheServerCannotAccess(t *testing.T) {
@@ -44,5 +46,27 @@ func TestRootSeesWhatTheServerCannotAccess(t *testing.T) {
 			c.Skip = nil
 			has(t, c.finds(file, "error "+tc.finding), strings.ReplaceAll(tc.advice, "@", dir))
 		})
+	}
+}
+
+// An empty version-2 on the mount point could hide that the logs are missing.
+// This test must not be parallel: it changes the user of the process.
+func TestAdviceForUnmountedLogDisk(t *testing.T) {
+	s := servertest.Start(t, options())
+	create(t, connect(t, s.Addr()), 1, "/n", 1, 0)
+	s.Stop()
+	dir := t.TempDir()
+	write(t, dir+"/version-2/snapshot.0", read(t, s.DataDir+"/version-2/snapshot.0"))
+	must(t, os.Mkdir(dir+"/mount", 0o555))
+	file := writeConfig(t, dir, "dataLogDir="+dir+"/mount")
+	if os.Geteuid() == 0 {
+		must(t, os.Chmod(filepath.Dir(dir), 0o755))
+		must(t, syscall.Seteuid(65534))
+		defer func() { must(t, syscall.Seteuid(0)) }()
+	}
+	r, err := offline(t).run(t.Context(), file)
+	must(t, err)
+	if len(r.Findings) == 0 || !strings.Contains(r.Findings[0].Advice, "mount") || strings.Contains(r.Findings[0].Advice, "mkdir") {
+		t.Errorf("got %+v, want advice to mount the disk and create nothing", r.Findings)
 	}
 }

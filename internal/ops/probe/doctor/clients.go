@@ -68,7 +68,8 @@ func (e *exam) reportHangUp(level string, s *server) {
 		return
 	}
 	e.find(level, "server", s, "the port is open, but closes this host's connections: the server is at a connection limit (maxClientCnxns, maxCnxns), or this is not a client port that matches your TLS flags").
-		advise(s.limitAdvice() + " If there are only a few connections, check the port: secureClientPort requires --tls, and clientPort does not accept it.")
+		advise(s.limitAdvice() + " If there are only a few connections, check the port: secureClientPort requires --tls, and clientPort does not accept it. " +
+			"Behind a proxy or a published container port, check that the server is running.")
 }
 
 func (e *exam) checkConnections(s *server) {

@@ -96,9 +96,11 @@ func (e *exam) checkFlush(s *server) {
 	mayBeServerUser := uid == 0 || uid == os.Geteuid() || s.serviceUID() == os.Geteuid() || s.container != nil
 	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission) && s.isStopped() && mayBeServerUser:
-		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).
-			advise(fmt.Sprintf("The server's user needs write access. If that is this user, check that the disk is mounted, and run as root: "+
-				"mkdir -p %s && chown -RH %d %[1]s && chmod u+rwx %[1]s", shellQuote(datadir.Files(s.cfg.DataLogDir)), os.Geteuid()))
+		advice := fmt.Sprintf("If the server runs as this user, run as root: chown -RH %d %s && chmod u+rwx %[2]s", os.Geteuid(), shellQuote(dir))
+		if dir != datadir.Files(s.cfg.DataLogDir) { // creating version-2 could hide that the logs are missing
+			advice = "If the server had data there, mount its disk. If it is new, make its user the owner of " + s.cfg.DataLogDir + "."
+		}
+		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).advise(s.onHost(advice))
 		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, "this user cannot write to "+dir+" (the server's user must): "+s.permissionHint(), "disk")
