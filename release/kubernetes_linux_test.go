@@ -148,7 +148,7 @@ func TestPodsFormEnsemble(t *testing.T) {
 		t.Fatal("no pod leads")
 	}
 	leader, other := pods[i], pods[(i+1)%len(pods)]
-	contains(t, leader.stop(), `msg="handed over"`)
+	contains(t, leader.stop(), `msg="transferred leadership"`)
 	other.await(t, other.ReadinessProbe, http.StatusOK)
 	other.paddock(t, "cli", "-server", other.address, "create", "/written", "while one was away")
 	leader.start(t)

@@ -115,7 +115,7 @@ func (c *Client) pause(first bool, failures int) error {
 		return context.Cause(c.life)
 	}
 	if left, expires := c.untilExpiry(); expires && left <= 0 {
-		return fmt.Errorf("%w: no server was heard for 4/3 of the session timeout", ErrSessionExpired)
+		return fmt.Errorf("%w: no server responded for 4/3 of the session timeout", ErrSessionExpired)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func (c *Client) open(server string) (net.Conn, *proto.ConnectResponse, error) {
 		if cause := context.Cause(c.life); cause != nil {
 			err = cause
 		} else if ctx.Err() != nil {
-			err = fmt.Errorf("the server has not answered in %v", limit)
+			err = fmt.Errorf("the server has not responded in %v", limit)
 		}
 		return nil, nil, err
 	}

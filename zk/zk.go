@@ -193,7 +193,7 @@ func (c *Client) because(err error) error {
 	case c.state != Disconnected, c.trying == "":
 		return err
 	case c.lastErr == nil:
-		return fmt.Errorf("%w (not connected: %s has not answered)", err, c.trying)
+		return fmt.Errorf("%w (not connected: %s has not responded)", err, c.trying)
 	}
 	return fmt.Errorf("%w (not connected: %v)", err, c.lastErr)
 }

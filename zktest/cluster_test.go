@@ -38,7 +38,7 @@ func replaceLeader(t *testing.T, opts ...zktest.Option) {
 		if e.Leader() == old || len(e.Followers()) != 1 {
 			t.Fatalf("%s: server %d leads %d followers", row.path, e.Leader().ID(), len(e.Followers()))
 		}
-		if got := strings.Contains(old.Log(), `msg="handed over"`); got != (row.path == "/stop") {
+		if got := strings.Contains(old.Log(), `msg="transferred leadership"`); got != (row.path == "/stop") {
 			t.Errorf("%s: handed over: %t", row.path, got)
 		}
 		create(t, e.Leader().Connect(), row.path, 0)

@@ -213,7 +213,7 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 		case values[key] != nil:
 			c.warnOfRule(name, *values[key], done)
 		case err == nil && !hasSetting(done, key): // a misspelt name would leave the rule in force
-			err = fmt.Errorf("no named server has the rule %s", key)
+			err = fmt.Errorf("no named server has the setting %s", key)
 		}
 	}
 	warnOfOthers(c.Others(ctx, done, keys))
@@ -250,7 +250,7 @@ func (c *controlFlags) warnOfRule(name, text string, servers []control.Settings)
 	case strings.Contains(rule.Who.ID, ";"):
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: put a space or a comma before each limit, not a semicolon.\n", key)
 	case rule.Who.Scheme == limit.Path:
-		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A rule names the root of a subtree, "+
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A limit names the root of a subtree, "+
 			"with the clients' chroot.\n", key, rule.Who.ID)
 	default:
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: no client of the named servers is %s:%s.\n",

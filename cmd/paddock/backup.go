@@ -93,7 +93,7 @@ func verifyBackupCommand() *cobra.Command {
 		Long: `Check a backup against its manifest, and rebuild the tree in memory from each snapshot and the
 logs after it. Print the time ranges that can be restored. Nothing is written.
 
-The exit status is 1 if a part is missing or damaged or the check fails, and 2 for a usage error.`,
+The exit status is 1 if a part is missing or corrupt or the check fails, and 2 for a usage error.`,
 		Example: `  paddock backup verify /var/backups/zookeeper
   paddock backup verify monday.tar.gz,tuesday.tar.gz`,
 		Args: func(cmd *cobra.Command, args []string) error {

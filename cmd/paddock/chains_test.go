@@ -99,7 +99,7 @@ func testSchedule(t *testing.T, to string) (from string) {
 		t.Errorf("after a restart: %s", line)
 	}
 	must(t, os.Symlink(empty.DataDir, from))
-	s.output.Await(t, "the server was restored or emptied")
+	s.output.Await(t, "the server was restored or wiped")
 	s.output.Await(t, "backup=full first=0x0 last=0x0")
 	s.stop()
 	return from
@@ -230,8 +230,8 @@ func TestS3FailuresLoseNothing(t *testing.T) {
 		wantPast(t, url, "backup verify", 0, "chain=*", "first=0x0 last=0x6 *", "status=ok *")
 	}
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")
-	wantPast(t, s.DataDir, "backup "+url, 1, "paddock: listing "+url+": * answers SignatureDoesNotMatch: *AWS_SECRET_ACCESS_KEY*")
-	wantPast(t, url, "get /", 2, "paddock: listing "+url+": * answers SignatureDoesNotMatch: *")
+	wantPast(t, s.DataDir, "backup "+url, 1, "paddock: listing "+url+": * returned SignatureDoesNotMatch: *AWS_SECRET_ACCESS_KEY*")
+	wantPast(t, url, "get /", 2, "paddock: listing "+url+": * returned SignatureDoesNotMatch: *")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", storetest.Secret)
 	wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental first=0x6 last=0x11 *")
 	wantPast(t, url, "backup verify", 0, "chain=*", "first=0x0 last=0x11 *", "status=ok *")
@@ -276,7 +276,7 @@ func TestS3LeastPolicyOfTheManual(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", storetest.LeastKey)
 	t.Setenv("AWS_S3_SSE", "AES256")
 	s := startServer(t, paddock("server"))
-	wantPast(t, s.DataDir, "backup "+elsewhere, 1, "paddock: listing * answers AccessDenied*")
+	wantPast(t, s.DataDir, "backup "+elsewhere, 1, "paddock: listing * returned AccessDenied*")
 	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *")
 	deleteConfig(t, s)
 	for range 2 {

@@ -247,7 +247,7 @@ func (o *consoleFlags) chooseLogin() error {
 		}
 		secret.Warn(o.Log, o.tokenFile)
 	case needed && o.noLogin:
-		o.Log.Warn("whoever reaches the port has the console's rights, because of --no-login")
+		o.Log.Warn("whoever reaches the port has the console's permissions, because of --no-login")
 		return nil
 	case needed:
 		if o.Token = rand.Text(); o.properties != "" {

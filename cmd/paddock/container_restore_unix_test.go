@@ -74,7 +74,7 @@ func TestNewEnsembleBeginsWithBackup(t *testing.T) {
 	p.env = append(p.env, "ZOO_RESTORE_FROM="+target)
 	breaks.Store(true)
 	p.start(1, 2, 3)
-	p.waits(1, "answers AccessDenied")
+	p.waits(1, "returned AccessDenied")
 	p.kill(1)
 	for id := 1; id <= 3; id++ {
 		if mode := process.Mode(p.all[id].addr); mode != "" {

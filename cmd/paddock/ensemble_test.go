@@ -274,7 +274,7 @@ func TestGapAtSIGTERM(t *testing.T) {
 			longest = max(longest, w.longest(began))
 		}
 		gaps = append(gaps, longest)
-		if !strings.Contains(p.Server(lead).Log.String(), "handing over") {
+		if !strings.Contains(p.Server(lead).Log.String(), "transferring leadership") {
 			t.Errorf("the leader has not handed over:\n%s", p.Server(lead).Log.String())
 		}
 		p.Start(lead)

@@ -78,6 +78,6 @@ func TestHandOverBetweenProcesses(t *testing.T) {
 	}
 
 	e.Stop(lead)
-	e.Server(lead).Log.Await(t, "handing over")
+	e.Server(lead).Log.Await(t, "transferring leadership")
 	e.Leader()
 }

@@ -16,7 +16,7 @@ func TestUsualWaysToHelp(t *testing.T) {
 		{"help cli", "  deleteall path"},
 		{"help cli create", "ephemeral"},
 		{"help create", "ephemeral"},
-		{"help get", "paddock get [--at MOMENT] PATH"},
+		{"help get", "paddock get [--at POINT] PATH"},
 		{"help admin set", "paddock admin set KEY=VALUE"},
 		{"help", "Run a server:"},
 	} {

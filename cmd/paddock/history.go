@@ -69,7 +69,7 @@ func (opt *pastFlags) warnIfMissing(ctx context.Context, files *past.Files) {
 func diffCommand() *cobra.Command {
 	var opt pastFlags
 	cmd := pastCommand(&opt, opt.diff, "they differ", &cobra.Command{
-		Use:     "diff MOMENT MOMENT [PATH]",
+		Use:     "diff POINT POINT [PATH]",
 		Short:   "print the znodes that differ between two points in time",
 		Example: "  paddock diff 1h now /config --from /etc/zookeeper/zoo.cfg --data",
 		Args:    pastArgs(&opt, 2, &opt.Since, &opt.Until),
@@ -93,7 +93,7 @@ func (opt *pastFlags) diff(ctx context.Context, files *past.Files, out *output.R
 func getCommand() *cobra.Command {
 	var opt pastFlags
 	cmd := pastCommand(&opt, opt.get, "the znode did not exist", &cobra.Command{
-		Use:     "get [--at MOMENT] PATH",
+		Use:     "get [--at POINT] PATH",
 		Short:   "print a znode as of a point in time",
 		Example: "  paddock get --at 10m /config --from /etc/zookeeper/zoo.cfg",
 		Args:    pastArgs(&opt, 1),

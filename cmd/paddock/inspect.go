@@ -31,7 +31,7 @@ func logCommand() *cobra.Command {
 			cobra.MinimumNArgs(1), verifier(inspect.VerifyLogs, (*output.Records).LogCheck)),
 		inspectCommand("compare SOURCE SOURCE", "print the transactions that differ",
 			cobra.ExactArgs(2), compareLogs, filterFlags, overlapFlag),
-		inspectCommand("chop FILE --at MOMENT --output FILE", "copy a log up to a transaction",
+		inspectCommand("chop FILE --at POINT --output FILE", "copy a log up to a transaction",
 			cobra.ExactArgs(1), chopLog, atFlag, outputFlag),
 		inspectCommand("repair FILE --output FILE", "write a repaired copy of a log",
 			cobra.ExactArgs(1), repairLog, repairFlags, outputFlag))
@@ -45,7 +45,7 @@ func snapshotCommand() *cobra.Command {
 			cobra.MinimumNArgs(1), verifier(inspect.VerifySnapshots, (*output.Records).TreeCheck)),
 		inspectCommand("compare SOURCE SOURCE", "print the znodes and sessions that differ",
 			cobra.ExactArgs(2), compareTrees, filterFlags, atFlag),
-		inspectCommand("chop SOURCE --at MOMENT --output DIR", "write a data directory with the tree as of a transaction",
+		inspectCommand("chop SOURCE --at POINT --output DIR", "write a data directory with the tree as of a transaction",
 			cobra.ExactArgs(1), rebuildTree, atFlag, outputFlag),
 		inspectCommand("repair SOURCE --output DIR", "write a data directory from the newest readable snapshot and the logs",
 			cobra.ExactArgs(1), rebuildTree, acceptLossFlag, outputFlag))

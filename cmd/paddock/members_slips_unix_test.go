@@ -71,7 +71,7 @@ func TestMembersStayBesideAFixedList(t *testing.T) {
 	p.have(3, 1, 2, 3)
 	p.plain = []int{1}
 	p.roll(1)
-	p.cannotKeep("server 1 has a fixed list", "3")
+	p.cannotKeep("server 1 has static membership", "3")
 	if _, err := os.Stat(p.all[1].dir + "/data/version-2/.paddock.members"); err == nil {
 		t.Error("a server with a fixed list keeps members that it does not update")
 	}
@@ -130,7 +130,7 @@ func TestKeepMembersEndsAGrowth(t *testing.T) {
 	p.have(1, 1)
 	p.size = 2
 	p.roll(1)
-	if strings.Contains(p.log(1), "not handed over") {
+	if strings.Contains(p.log(1), "leadership transfer failed") {
 		t.Error("the only voter warns that it has no successor")
 	}
 	p.keep("removed []; voters [1]", "1")

@@ -298,7 +298,7 @@ func TestKeepMembersWaits(t *testing.T) {
 	p.keep("removed [3]; voters [1 2]", "1,2", "--wait")
 	p.kill(3)
 	p.have(2, 1, 2)
-	p.keep("its list names them\nremoved []; voters [1 2]", "1,2,3")
+	p.keep("its server list names them\nremoved []; voters [1 2]", "1,2,3")
 	p.cannotKeep("the servers [3] are not members", "1,2,3", "--wait")
 	p.start(3)
 	p.have(2, 3)

@@ -19,13 +19,13 @@ import (
 	"paddock/internal/ops/history/past"
 )
 
-const momentHelp = `MOMENT is a point in time: a zxid (0x1f), a timestamp (2026-01-31T12:00:00Z; local time if
+const momentHelp = `POINT is a point in time: a zxid (0x1f), a timestamp (2026-01-31T12:00:00Z; local time if
 it has no zone), an age (90m), or now. 0x1f^ means just before that transaction.`
 
 // fromFlag adds the flag that says where the snapshots and logs are.
 func fromFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
-		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, TARGET@HISTORY, archives, - or an admin server snapshot")
+		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@HISTORY, archives, - or an admin server snapshot")
 }
 
 // openFiles opens the value of fromFlag. Progress and warnings go to standard error.
@@ -86,7 +86,7 @@ func printWarning(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", te
 // queryFlags adds the flags that select changes.
 func queryFlags(cmd *cobra.Command, q *past.Query) {
 	f := cmd.Flags()
-	f.Func("since", "only changes since this `MOMENT`", func(s string) error {
+	f.Func("since", "only changes since this `POINT`", func(s string) error {
 		switch s {
 		case "now": // the zero Moment would set no limit
 			s = "0s"
@@ -95,6 +95,6 @@ func queryFlags(cmd *cobra.Command, q *past.Query) {
 		}
 		return q.Since.Set(s)
 	})
-	f.Func("until", "only changes up to this `MOMENT`", q.Until.Set)
+	f.Func("until", "only changes up to this `POINT`", q.Until.Set)
 	f.Func("session", "only the session with this `ID`", q.SetSession)
 }

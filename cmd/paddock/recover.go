@@ -24,7 +24,7 @@ func recoverCommand() *cobra.Command {
 	var request datadir.Request
 	var at past.Moment
 	cmd := &cobra.Command{
-		Use:   "recover [--gone ID,...] [--from BACKUP [--at MOMENT]] [--take-back]",
+		Use:   "recover [--gone ID,...] [--from BACKUP [--at POINT]] [--take-back]",
 		Short: "recover an ensemble that has lost most of its volumes",
 		Long: `Recover an ensemble after a majority of its servers have permanently lost their data.
 Run this in a container that still has data. The servers in ZOO_SERVERS continue from

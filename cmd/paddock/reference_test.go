@@ -42,7 +42,7 @@ const referenceHead = `# Commands
 
 This page lists every ~paddock~ command and flag, and every [shell command](#commands-of-the-shell).
 ~paddock COMMAND --help~ prints the same text. Flags begin with two dashes; the shell also takes one, as zkCli does.
-[Conventions](conventions.md) explains connect strings, sources, points in time (~MOMENT~) and exit statuses.
+[Conventions](conventions.md) explains connect strings, sources, points in time (~POINT~) and exit statuses.
 `
 
 // commonFlags stand once on the page. A command that has all flags of a group links to it.

@@ -39,7 +39,7 @@ type restoreFlags struct {
 func restoreCommand() *cobra.Command {
 	var r restoreFlags
 	cmd := &cobra.Command{
-		Use:   "restore --from SOURCE|- [--at MOMENT] --to TARGET | --admin HOST:PORT,... | --path PATH --server HOST:PORT,...",
+		Use:   "restore --from SOURCE|- [--at POINT] --to TARGET | --admin HOST:PORT,... | --path PATH --server HOST:PORT,...",
 		Short: "restore data to a point in time",
 		Long: `Restore the tree to a point in time from a server's files, a backup, backup archives or an
 admin server snapshot. --dry-run prints the restore point, the target and what would be lost.

@@ -24,7 +24,7 @@ import (
 
 func undoCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "undo PATH --since MOMENT",
+		Use:   "undo PATH --since POINT",
 		Short: "restore deleted znodes, and previous values or ACLs",
 		Long: `Restore znodes that clients deleted at or below PATH, with their last data, ACL and
 version. The command reads a server's files or a backup and writes to a running server,

@@ -20,7 +20,7 @@ import (
 // LimitPrefix begins the key of a rule.
 const LimitPrefix = "limit."
 
-const exampleRules = `a rule is like "path:/billing writes=500 bytes=5M" or "ip:10.2.0.0/16 requests=2000 connections=200"`
+const exampleRules = `a limit looks like "path:/billing writes=500 bytes=5M" or "ip:10.2.0.0/16 requests=2000 connections=200"`
 
 var (
 	figureNames = []string{"requests", "writes", "bytes", "connections"}
@@ -185,5 +185,5 @@ func hintFigure(key string) string {
 	if !slices.Contains(figureNames, key) {
 		return ""
 	}
-	return "; a rule must be one value: put commas before its figures, as in limit.billing=path:/billing,writes=500"
+	return "; a limit must be one value: separate its parts with commas, as in limit.billing=path:/billing,writes=500"
 }

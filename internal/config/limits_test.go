@@ -80,11 +80,11 @@ func TestWrongLimitRules(t *testing.T) {
 // A shell and ZOO_CFG_EXTRA both split a rule at its spaces.
 func TestFigureWithoutItsRule(t *testing.T) {
 	c, _, err := load(t, "limit.a=path:/a\nwrites=5", nil)
-	if err != nil || !strings.Contains(fmt.Sprint(c.Warnings), "a rule must be one value") {
+	if err != nil || !strings.Contains(fmt.Sprint(c.Warnings), "a limit must be one value") {
 		t.Fatalf("%v, %q", err, c.Warnings)
 	}
 	_, err = c.Changed(map[string]*string{"limit.b": new("path:/b"), "writes": new("5")}, Origin{})
-	if !strings.Contains(fmt.Sprint(err), "a rule must be one value") {
+	if !strings.Contains(fmt.Sprint(err), "a limit must be one value") {
 		t.Error(err)
 	}
 }

@@ -55,7 +55,7 @@ func (l *loader) readMembersFile() {
 	}
 	if err != nil {
 		l.refuse(Origin{File: file.Path}, "", "", fmt.Sprintf("the members of this server's ensemble cannot be read (%s): "+
-			"copy the file from another member, or empty this server if other members have the data", plainOS(err)))
+			"copy the file from another member, or wipe this server if other members have the data", plainOS(err)))
 		return
 	}
 	// Quorums count ids. So the list may correct an address at any time.

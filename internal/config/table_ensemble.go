@@ -47,7 +47,7 @@ func ensembleTable() []section {
 				doc: "Observers write logs and snapshots."},
 			{key: "observer.syncEnabled", kind: boolean, doc: "The same; overrides syncEnabled."},
 			{key: "readonlymode.enabled", kind: boolean, spell: bare, def: "false", bind: func(c *Config) any { return &c.ReadOnlyMode },
-				doc: "Serve reads without a quorum. It also allows the word `isro`, even on a standalone server."},
+				doc: "Serve reads without a quorum. It also whitelists `isro`, even on a standalone server."},
 			{key: "localSessionsEnabled", kind: boolean, spell: fileOnly, def: "false", bind: func(c *Config) any { return &c.LocalSessions }, doc: "Allow sessions local to one server."},
 			{key: "localSessionsUpgradingEnabled", kind: boolean, spell: fileOnly, def: "false", bind: func(c *Config) any { return &c.LocalSessionsUpgrading }, doc: "Make them global when they create an ephemeral znode."},
 			{key: "leaderServes", kind: yesNo, def: "yes", off: "yes", bind: func(c *Config) any { return &c.LeaderServes }, doc: "The leader serves clients."},

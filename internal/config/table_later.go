@@ -37,7 +37,7 @@ func laterTable() []section {
 		{title: "Waits", fate: noEffect, why: "a throttled request is woken when there is room", rows: []row{
 			{key: "request_throttle_stall_time", guide: "requestThrottleStallTime", kind: number, def: "100", doc: "Time between checks of a throttled request, in ms."},
 		}},
-		{title: "Probes of addresses", fate: noEffect, why: "all addresses of a member are dialled at once, and the first that answers is used", rows: []row{
+		{title: "Probes of addresses", fate: noEffect, why: "all addresses of a member are dialled at once, and the first that responds is used", rows: []row{
 			{key: "multiAddress.reachabilityCheckEnabled", kind: boolean, def: "true", doc: "Probe the addresses of a member before they are dialled."},
 			{key: "multiAddress.reachabilityCheckTimeoutMs", kind: number, def: "1000", doc: "Timeout of a probe, in ms."},
 		}},

@@ -15,12 +15,13 @@ func storesTable() []section {
 	return []section{
 		{title: "TLS stores for clients", rows: append(clientStoreRows(),
 			row{key: "client.certReload", kind: boolean, def: "false", bind: func(c *Config) any { return &c.TLS.Reload },
-				doc: "Reload the stores when their files change."})},
+				doc: "Reload the key store and trust store when their files change."})},
 		{title: "TLS stores between servers", fate: ensemble, rows: append(
 			tlsRows("ssl.quorum.", "true", func(c *Config) *tlsconf.Settings { return &c.QuorumTLS }),
 			row{key: "sslQuorumReloadCertFiles", kind: boolean, spell: fileOnly, def: "false",
-				bind: func(c *Config) any { return &c.QuorumTLS.Reload }, doc: "Reload the stores when their files change."})},
-		{title: "Java's TLS classes", fate: noEffect, why: "TLS comes from Go's library and the stores", rows: silent(
+				bind: func(c *Config) any { return &c.QuorumTLS.Reload },
+				doc:  "Reload the key store and trust store when their files change."})},
+		{title: "Java's TLS classes", fate: noEffect, why: "TLS comes from Go's standard library", rows: silent(
 			"ssl.sslProvider", "ssl.context.supplier.class", "ssl.quorum.sslProvider", "ssl.quorum.context.supplier.class")},
 	}
 }

@@ -370,7 +370,7 @@ func TestDigestSwitchOnlyWarns(t *testing.T) {
 		note := filepath.Join(c.data(1), "version-2", ".paddock.digest")
 		c.must(os.WriteFile(note, []byte(`{"epoch":1,"differs":true,"outvoted":true}`), 0o644))
 		c.Start(1)
-		c.said(1, "the tree differs from the leader's")
+		c.said(1, "digest mismatch: after transaction")
 		c.has(1, "/good", "/stray")
 		c.must(c.Server(1).Local().Admin().Ready())
 		c.await("the note to go", func() bool { _, err := os.Stat(note); return err != nil })

@@ -422,7 +422,7 @@ func TestEnsembleHandsOver(t *testing.T) {
 		paths := c.fill(cl, "before", 5)
 		connections := c.Server(keep).Local().Pipe().Counts().Connections.Load()
 		c.Stop(lead)
-		c.said(lead, "handing over")
+		c.said(lead, "transferring leadership")
 		c.Leader()
 		paths = append(paths, c.fill(cl, "after", 5)...)
 		if now := c.Server(keep).Local().Pipe().Counts().Connections.Load(); now != connections {

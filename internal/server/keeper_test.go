@@ -122,7 +122,7 @@ func TestKeeperNeedsEveryVoter(t *testing.T) {
 		if _, offered := c.discover(1); offered {
 			t.Error("offered before the third voter was heard")
 		}
-		c.said(c.Leader(), "server 3 lacks keeper.features, or has not been heard yet")
+		c.said(c.Leader(), "server 3 lacks keeper.features, or has not reported its features yet")
 		c.Start(3)
 		c.offer(true, 1, 2, 3, 4)
 		if _, offered := c.discover(5); offered {

@@ -159,7 +159,7 @@ func TestAServerMustProveItself(t *testing.T) {
 			c.keepsOut(3, why)
 		}
 		servertest.Await(t, "the server's own warning of its host", func() bool {
-			return c.Server(3).Log.Lines("a handshake with the own stores fails", "other.invalid") != nil
+			return c.Server(3).Log.Lines("the TLS handshake self-test failed", "other.invalid") != nil
 		})
 		c.restartWith(3, goodTLS+goodSASL)
 		c.Leader()

@@ -265,7 +265,7 @@ func (s *Server) noteFormerMember() error {
 	was, err := s.store.StartAlone(dir)
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and serves alone now, without the later writes of the others: if they go on without its writes, "+
-			"it will stay out of the ensemble until one side is emptied. If it stays alone, remove its epoch files",
+			"it will refuse to join the ensemble until one side is wiped. If it stays alone, remove its epoch files",
 			"dir", datadir.Files(s.cfg.DataDir), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
 	return err
@@ -405,11 +405,12 @@ func (s *Server) handOver(ctx context.Context) {
 	defer cancel()
 	switch h, err := s.driver.Retire(ctx); {
 	case err == nil:
-		s.log.Info("handed over", "leader", h.Leader, "epoch", h.Epoch, "took", h.Took.Round(100*time.Microsecond))
+		s.log.Info("transferred leadership", "leader", h.Leader, "epoch", h.Epoch,
+			"took", h.Took.Round(100*time.Microsecond))
 	case errors.Is(err, ensemble.ErrNotLeader) || errors.Is(err, ensemble.ErrNoLeader):
 	case len(s.driver.Health().Membership.Voters()) == 1: // nobody could take it
 	default:
-		s.log.Warn("the lead is not handed over: the other servers must detect that the leader is gone", "err", err)
+		s.log.Warn("leadership transfer failed: the other servers must detect that the leader is gone", "err", err)
 	}
 }
 

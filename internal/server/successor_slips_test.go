@@ -111,7 +111,7 @@ func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
 		c.kill(survivors...)
 		c.Start(2)
 		c.said(2, "server 1 has the same lineage, and reports that a recovery replaced it")
-		if log := c.Server(2).Log.String(); strings.Contains(log, "has a different lineage") || strings.Contains(log, "has another history") {
+		if log := c.Server(2).Log.String(); strings.Contains(log, "has a different lineage") {
 			t.Error(log)
 		}
 	})

@@ -36,7 +36,7 @@ func TestHandOver(t *testing.T) {
 				gap := cr.gap.lap()
 				t.Logf("%v, then %v: no write for %v", l, c.awaitLeader(), gap.Round(time.Millisecond))
 				if l.kind == paddock {
-					if !l.said(`msg="handing over"`) {
+					if !l.said(`msg="transferring leadership"`) {
 						t.Errorf("%v did not hand over", l)
 					}
 					if c.reloads == reloads { // else a quorum had to wait for a JVM

@@ -216,7 +216,7 @@ func (c *cluster) noMismatch() {
 		if s.proc == nil {
 			continue
 		}
-		if b, _ := os.ReadFile(s.log()); strings.Contains(string(b), "the tree differs from the leader's") {
+		if b, _ := os.ReadFile(s.log()); strings.Contains(string(b), ", the leader's was 0x") {
 			c.t.Errorf("%v found that its tree differs", s)
 		}
 		if n := s.metric("digest_mismatches_count"); n > 0 || n < 0 && s.kind == apache && s.program().hasDigests() {

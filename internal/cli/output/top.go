@@ -47,7 +47,7 @@ func (o Top) Print(ctx context.Context, w io.Writer, p top.Poller) error {
 		}
 	}
 	if slices.ContainsFunc(last.Servers, func(s top.Server) bool { return s.Failure != "" }) {
-		return errors.New("not all servers have answered")
+		return errors.New("not all servers responded")
 	}
 	return nil
 }

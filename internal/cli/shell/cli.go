@@ -241,7 +241,7 @@ func (s *shell) dial(ctx context.Context) (*zk.Client, error) {
 		printed := make(chan struct{})
 		notice := time.AfterFunc(dialPatience, func() {
 			defer close(printed)
-			s.warn("%s has not answered yet. Is that ZooKeeper's client port, usually 2181? The shell tries for up to %v.", s.login.Servers, s.login.Timeout)
+			s.warn("%s has not responded yet. Is that ZooKeeper's client port, usually 2181? The shell tries for up to %v.", s.login.Servers, s.login.Timeout)
 		})
 		defer func() {
 			if !notice.Stop() {

@@ -31,7 +31,7 @@ func errorText(err error) []string {
 		return []string{err.Error()}
 	}
 	if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok {
-		return []string{fmt.Sprintf("The answer is too large: %s: %v. To accept it set JVMFLAGS=-Djute.maxbuffer=%d", e.Path, large, large.Size)}
+		return []string{fmt.Sprintf("The response is too large: %s: %v. To accept it set JVMFLAGS=-Djute.maxbuffer=%d", e.Path, large, large.Size)}
 	}
 	switch e.Code {
 	case zk.ErrNoNode:

@@ -26,8 +26,8 @@ func TestAnswerTooLarge(t *testing.T) {
 func TestNoZooKeeperServer(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		for _, tc := range []struct{ greeting, timeout, want string }{
-			{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server answers with "SSH-"`},
-			{"", "3s", " has not answered"},
+			{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server responds with "SSH-"`},
+			{"", "3s", " has not responded"},
 		} {
 			port, err := testnet.Listen(t, "127.0.0.1:0")
 			if err != nil {

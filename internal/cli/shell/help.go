@@ -33,7 +33,7 @@ options:
 	--json                         print each result as a JSON line; may follow CMD
 	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set
 
-TLS (a store is PEM, PKCS#12 or JKS, and implies -tls):
+TLS (a key store or trust store is PEM, PKCS#12 or JKS, and implies -tls):
 	-tls                                connect with TLS
 	-tls-truststore FILE                trusted certificates (default: the system's)
 	-tls-truststore-password-file FILE  the trust store password

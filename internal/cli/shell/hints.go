@@ -41,7 +41,7 @@ var codeHints = map[proto.Code]string{
 	proto.ErrQuotaExceeded:          "This znode or an ancestor has a quota, which `listquota PATH` shows. Delete data, or raise the limit with `setquota`.",
 	proto.ErrAuthFailed:             "The server has refused the scheme or the login. A password needs the scheme digest. " + loginHint,
 	proto.ErrSessionClosedSASL:      "The server serves only clients that log in. Start the shell with -sasl-user, -kerberos or -auth.",
-	proto.ErrConnectionLoss:         "The connection broke before the answer came. Check whether the command took effect before you repeat it.",
+	proto.ErrConnectionLoss:         "The connection broke before the response arrived. Check whether the command took effect before you repeat it.",
 	proto.ErrSessionExpired:         "The session has ended, and its ephemeral znodes are gone. `connect` starts a new session.",
 	proto.ErrSessionMoved:           "The session has moved to another server. Repeat the command.",
 	proto.ErrUnimplemented:          "The server does not have this operation. It may be too old.",

@@ -92,7 +92,7 @@ func TestSilentPortIsReportedEarly(t *testing.T) {
 		}
 		defer port.Close()
 		got := onTerminal(t, "-server", port.Addr().String(), "ls", "/")
-		if !strings.HasPrefix(got, port.Addr().String()+" has not answered yet") || !strings.Contains(got, "Check that a server runs") {
+		if !strings.HasPrefix(got, port.Addr().String()+" has not responded yet") || !strings.Contains(got, "Check that a server runs") {
 			t.Errorf("%q", got)
 		}
 	})

@@ -81,7 +81,7 @@ func runReconfig(ctx context.Context, s *shell, a *arguments) error {
 		r.Leaving = append(r.Leaving, strings.TrimPrefix(id, "server."))
 	}
 	if len(r.Members)+len(r.Joining)+len(r.Leaving) == 0 {
-		return badf("The list names no server: nothing is changed")
+		return badf("The server list is empty: nothing is changed")
 	}
 	text, stat, err := s.c.Reconfig(ctx, r)
 	if errors.Is(err, zk.ErrBadArguments) {

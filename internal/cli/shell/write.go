@@ -56,7 +56,7 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 		if acl, err = parseACL(a.words[2], s.warn); err != nil {
 			s.warn("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
 			if strings.Count(a.words[2], ":") < 2 {
-				return hintError{err, "The word after the data is taken for an ACL. " + quoteHint}
+				return hintError{err, "The argument after the data is taken for an ACL. " + quoteHint}
 			}
 			return err
 		}

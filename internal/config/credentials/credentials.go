@@ -56,7 +56,7 @@ func Load(cfg *config.Config, security Security, log *slog.Logger) (c *Set, refu
 		refusals = append(refusals, err)
 	}
 	if set := cfg.Admin; !set.Enabled {
-		c.Admin.Err = errors.New("admin.enableServer is false, so its stores are not loaded")
+		c.Admin.Err = errors.New("admin.enableServer is false, so its key store and trust store are not loaded")
 	} else if set.ForceHTTPS || set.PortUnification {
 		c.Admin.Certs, c.Admin.Err = security.LoadCerts(adminTLS(cfg), log)
 		if set.NeedClientAuth && c.Admin.Err == nil {

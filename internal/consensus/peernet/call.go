@@ -172,7 +172,7 @@ func (p *port) dialCall(ctx context.Context, call Call, to route) reached {
 		})
 	})
 	if r.err != nil {
-		return reached{err: fmt.Errorf("at %s, the address of its call: %w", call.place(), r.err)}
+		return reached{err: fmt.Errorf("at %s, the address that it connected from: %w", call.place(), r.err)}
 	}
 	r.byCall = true
 	return r
@@ -202,7 +202,7 @@ func (p *port) finish(ctx context.Context, r reached, timeout time.Duration, exc
 	}
 	if r.byCall {
 		p.limited.warn(p.shared.Logger,
-			"a server does not answer at its configured address, and is reached at the address of its call",
+			"a server does not respond at its configured address, and is reached at the address of its call",
 			"configured", r.host, "address", r.conn.RemoteAddr())
 	}
 	return converse(ctx, r.conn, timeout, exchange)

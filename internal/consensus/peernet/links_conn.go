@@ -158,7 +158,7 @@ func (k *link) Read(p []byte) (int, error) {
 func (k *link) readError(err error) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("nothing was heard for %v", k.timeout)
+		return fmt.Errorf("nothing was received for %v", k.timeout)
 	case err == io.EOF:
 		return errors.New("the peer has closed it")
 	case err == io.ErrUnexpectedEOF:

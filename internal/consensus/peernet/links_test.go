@@ -376,7 +376,7 @@ func TestSilenceEndsALink(t *testing.T) {
 		ln, at := rawListen(t)
 		id := strict.Dial(at, patience)
 		c := rawAccept(t, ln)
-		strict.down(id, "nothing was heard for 30ms")
+		strict.down(id, "nothing was received for 30ms")
 		closed(t, c)
 	})
 }

@@ -104,7 +104,7 @@ func runClient(c io.ReadWriter, client sasl.Client) error {
 		status, challenge, err := readToken(c)
 		switch {
 		case err != nil:
-			return fmt.Errorf("no answer (the peer needs quorum.auth.enableSasl=true): %w", err)
+			return fmt.Errorf("no response (the peer needs quorum.auth.enableSasl=true): %w", err)
 		case status != saslContinue && status != saslSuccess:
 			return errors.New("the peer has rejected this server's credentials")
 		case status == saslSuccess && client.Done():

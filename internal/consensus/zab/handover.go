@@ -9,6 +9,8 @@ import (
 	"paddock/internal/consensus/quorum"
 )
 
+const whyTransfer = "transferring leadership"
+
 // handOver steps down in favour of the most advanced follower. This server votes for it, so
 // the others agree at once. Without such a follower this server stays the leader.
 func (l *leader) handOver(ev HandOver) {
@@ -76,8 +78,8 @@ func (l *leader) tryLeave() {
 	case heir != nil:
 		l.p.heir = heir.sid
 		l.p.heirEnds = l.p.now + l.p.opt.sync()
-		l.p.line(false, "handing over", "to", heir.sid)
-		l.p.look("handing over")
+		l.p.line(false, "transferring leadership", "to", heir.sid)
+		l.p.look(whyTransfer)
 	case l.rolling:
 		l.p.look("the epoch has no zxids left")
 	case !left:

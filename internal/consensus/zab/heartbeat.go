@@ -80,7 +80,7 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 	p := l.p
 	d := &p.detector
 	if !f.pings.AwaitsAnswer() {
-		l.drop(f, "it answered a ping that was not sent")
+		l.drop(f, "it responded to a ping that was not sent")
 		return
 	}
 	bits := liveness.BitsOf(k.Zxid)

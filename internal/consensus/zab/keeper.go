@@ -49,7 +49,7 @@ func (p *Peer) assumeKeeper() {
 func (p *Peer) decideKeeper() {
 	why, voters := "", p.election.voters
 	if i := slices.IndexFunc(voters, func(id int64) bool { return id != p.sid && p.remote(id).keeper != keeperOn }); i >= 0 {
-		why = fmt.Sprintf("server %d lacks keeper.features, or has not been heard yet", voters[i])
+		why = fmt.Sprintf("server %d lacks keeper.features, or has not reported its features yet", voters[i])
 	}
 	p.offerKeeper(why)
 }

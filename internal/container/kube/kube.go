@@ -46,7 +46,7 @@ var ErrNotFound = errors.New("404 Not Found")
 
 // ErrNoAnswer is wrapped by the error for a request that the API server has neither served nor refused: it
 // could not be reached, was too busy, or has failed. A later request may succeed.
-var ErrNoAnswer = errors.New("the API server gives no answer")
+var ErrNoAnswer = errors.New("the API server does not respond")
 
 // API is the method of Client, for callers whose tests have no API server.
 type API interface {

@@ -55,7 +55,7 @@ func TestRequestIsRepeatedUntilItHasAnAnswer(t *testing.T) {
 		"Retry-After":       {"429 1|503 3|200", "[0s 1s 4s]", "<nil>"},
 		"a date":            {"429 Sat, 01 Jan 2000 00:00:05 GMT|200", "[0s 5s]", "<nil>"},
 		"a senseless pause": {"429 -1|200", "[0s 250ms]", "<nil>"},
-		"never an answer":   {"429 4", "[0s 4s 8s]", "the API server gives no answer: 429: {}"},
+		"never an answer":   {"429 4", "[0s 4s 8s]", "the API server does not respond: 429: {}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

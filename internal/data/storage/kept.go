@@ -299,7 +299,7 @@ func (s *Store) listKept() (list []ReplacedData, err error) {
 		}
 		if err == nil && json.Unmarshal(note, &k) != nil { // the other files may be sound
 			k.Time, _ = time.Parse("20060102T150405", i.Name[:min(len(i.Name), 15)])
-			k.Why, k.Committed = "unknown: its note is damaged", true
+			k.Why, k.Committed = "unknown: its metadata file is corrupt", true
 		}
 		trees, _, _ := s.list(filepath.Join(k.Dirs[0], keptTree), snapPrefix) // most histories have no such directory
 		k.tree = len(trees) > 0

@@ -167,7 +167,7 @@ func (b *batch) whyEnded() string {
 	case b.unwanted:
 		return ""
 	case b.costly:
-		return "took too long over a large answer, for which the server had to keep the old data of many writes"
+		return "took too long over a large response, for which the server had to keep the old data of many writes"
 	}
 	return whyReplaced
 }

@@ -72,7 +72,7 @@ const (
 	// proofMark begins the data of a paddock's UPTODATE (docs/protocol/quorum.md#packet-types).
 	proofMark = "digest"
 
-	whyDiffers = "the server's tree differs from the leader's"
+	whyDiffers = "the server has a digest mismatch with the leader"
 )
 
 func (m *Comparison) init(opt *Options, mismatches *atomic.Int64) {
@@ -196,7 +196,7 @@ func (m *Comparison) report(got uint64, t *proto.Txn) {
 }
 
 func (m *Comparison) logDifference(z proto.Zxid, got, want uint64) {
-	const text = "the tree differs from the leader's: after transaction %s its digest is %#x, the leader's was %#x"
+	const text = "digest mismatch: after transaction %s this server's digest is %#x, the leader's was %#x"
 	m.logger.Error(fmt.Sprintf(text, z, got, want))
 }
 

@@ -65,7 +65,7 @@ func (c *Client) lapsed(s *session.Session, now time.Duration) bool {
 	return c.srv.leases.enabled.Load() && now >= c.leaseEnd(s) && !s.Local()
 }
 
-const whyLapsed = "this server has no word of its session from a leader, so it may expire elsewhere"
+const whyLapsed = "no leader has confirmed its session in time, so it may expire elsewhere"
 
 // beginLease is called when a handshake is sent to the leader.
 func (p *Pipeline) beginLease(c *Client) { p.leases.begin(c, p.sessions.Get(c.hello.SessionID)) }

@@ -58,9 +58,9 @@ func (c *contents) addKey(name string, der []byte) {
 		Algorithm pkix.AlgorithmIdentifier
 	}
 	if parses(der, &info) {
-		c.skip(name, fmt.Errorf("the private key (%s) is damaged or not supported: %s", keyKind(info.Algorithm), useOtherKey))
+		c.skip(name, fmt.Errorf("the private key (%s) is corrupt or not supported: %s", keyKind(info.Algorithm), useOtherKey))
 	} else {
-		c.skip(name, fmt.Errorf("the private key is damaged or not supported: %s", useOtherKey))
+		c.skip(name, fmt.Errorf("the private key is corrupt or not supported: %s", useOtherKey))
 	}
 }
 

@@ -78,7 +78,7 @@ func (s *Source) rehearse(ctx context.Context) (problems []Problem) {
 	return problems
 }
 
-const adviceIssue = "Issue a certificate without this fault, or add one to the store."
+const adviceIssue = "Issue a certificate without this fault, or add one to the key store."
 
 // checkOwnChain judges a server's chain without knowing what its clients trust.
 func checkOwnChain(cs tls.ConnectionState) error {

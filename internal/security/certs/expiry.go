@@ -174,7 +174,7 @@ func (s *Source) warnOfExpiry(repeat bool) {
 		case Trusted:
 			what, when = "a trusted certificate", when+": it stays trusted until you renew or remove it"
 		case Sent:
-			what = "an authority in a peer's chain"
+			what = "a CA certificate in a peer's chain"
 		}
 		s.log.Warn(what+when, "file", d.File, "subject", d.Cert.Subject.String(), "notAfter", d.Cert.NotAfter)
 	}

@@ -83,7 +83,7 @@ func TestIssuersThatPeersSendAreWatched(t *testing.T) {
 	handshake(t, s.Server(), ca.Client(certtest.NewCA(t).Intermediate("stranger", endsIn(day)).Issue("app")), "unknown authority")
 	s.wantTrustEnd(t, ca.Leaf)
 	handshake(t, s.Server(), ca.Client(old.Issue("app")), "")
-	s.wantLines(t, 1, "an authority in a peer's chain expires within 30 days")
+	s.wantLines(t, 1, "a CA certificate in a peer's chain expires within 30 days")
 	s.wantTrustEnd(t, old.Leaf)
 	handshake(t, s.Server(), ca.Client(renewed.Issue("app")), "")
 	s.wantTrustEnd(t, renewed.Leaf)

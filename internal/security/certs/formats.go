@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	errPassword    = errors.New("the password is wrong, or the file is damaged")
-	errKeyPassword = errors.New("the key's password is not that of the store: change it with keytool -keypasswd")
-	errDamaged     = errors.New("the file is damaged")
+	errPassword    = errors.New("the password is wrong, or the file is corrupt")
+	errKeyPassword = errors.New("the key's password is not that of the key store: change it with keytool -keypasswd")
+	errDamaged     = errors.New("the file is corrupt")
 )
 
 func convertTo(format string) string {
@@ -90,7 +90,7 @@ func (c *contents) addPEM(data []byte, password string, withKeys bool) error {
 	for i, text := range strings.Split(string(data), pemBegin)[1:] {
 		block, _ := pem.Decode([]byte(pemBegin + strings.Replace(text, "-----END ", "\n-----END ", 1)))
 		if block == nil {
-			return fmt.Errorf("PEM block %d is damaged or incomplete", i+1)
+			return fmt.Errorf("PEM block %d is corrupt or incomplete", i+1)
 		}
 		if err := c.addBlock(fmt.Sprint("PEM block ", i+1), block, password, withKeys); err != nil {
 			return err

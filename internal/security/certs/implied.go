@@ -73,7 +73,7 @@ func (s *Source) verifyHostOf(ctx context.Context, leaf *x509.Certificate, chain
 		forbidden = nil
 		for _, authority := range chain[1:] {
 			if err := checkCommonName(authority, leaf.Subject.CommonName); err != nil {
-				forbidden = fmt.Errorf("the name constraints of the authority %q refuse the certificate %q: %w", authority.Subject, leaf.Subject, err)
+				forbidden = fmt.Errorf("the name constraints of the CA %q refuse the certificate %q: %w", authority.Subject, leaf.Subject, err)
 			}
 		}
 		if forbidden == nil {

@@ -14,10 +14,10 @@ import (
 	"paddock/internal/security/fips"
 )
 
-var errLatin1 = fmt.Errorf("the password of a JKS store must consist of Latin-1 characters: %s and a password in ASCII", convertTo("PKCS12"))
+var errLatin1 = fmt.Errorf("the password of a JKS file must consist of Latin-1 characters: %s and a password in ASCII", convertTo("PKCS12"))
 
 func (c *contents) addJKS(data []byte, password string, withKeys bool) error {
-	if err := fips.Refuse("JKS stores"); err != nil {
+	if err := fips.Refuse("JKS files"); err != nil {
 		return fmt.Errorf("%w: %s", err, convertTo("PKCS12"))
 	}
 	latin1, err := checkJKS(data, password)

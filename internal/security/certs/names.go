@@ -70,7 +70,7 @@ func selfIssued(cert *x509.Certificate) bool {
 // constraints holds the bases of an authority's name constraints, each a GeneralName.
 type constraints struct{ permitted, excluded []asn1.RawValue }
 
-var errConstraints = errors.New("they are damaged, or have a minimum or a maximum")
+var errConstraints = errors.New("they are malformed, or have a minimum or a maximum")
 
 func parseConstraints(der []byte) (c constraints, err error) {
 	var lists []asn1.RawValue
@@ -110,7 +110,7 @@ func checkConstraints(chain []*x509.Certificate) error {
 		}
 		limits, err := parseConstraints(der)
 		if err != nil {
-			return fmt.Errorf("the name constraints of the authority %q are not supported: %w", authority.Subject, err)
+			return fmt.Errorf("the name constraints of the CA %q are not supported: %w", authority.Subject, err)
 		}
 		for j, cert := range chain[:i] {
 			if j > 0 && selfIssued(cert) { // RFC 5280, section 6.1.3: an authority's step to a new key
@@ -121,7 +121,7 @@ func checkConstraints(chain []*x509.Certificate) error {
 				err = checkImpliedNames(authority, cert)
 			}
 			if err != nil {
-				return fmt.Errorf("the name constraints of the authority %q refuse the certificate %q: %w", authority.Subject, cert.Subject, err)
+				return fmt.Errorf("the name constraints of the CA %q refuse the certificate %q: %w", authority.Subject, cert.Subject, err)
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func (c constraints) check(cert *x509.Certificate) error {
 	}
 	var names []asn1.RawValue
 	if der, has := extension(cert, oidAltName); has && !parses(der, &names) {
-		return errors.New("its alternative names are damaged")
+		return errors.New("its alternative names are malformed")
 	}
 	for _, name := range names {
 		sameForm := func(base asn1.RawValue) bool { return base.Tag == name.Tag }

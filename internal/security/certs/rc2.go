@@ -43,7 +43,7 @@ func newRC2(key []byte) (cipher.Block, error) {
 
 func (*rc2) BlockSize() int { return 8 }
 
-func (*rc2) Encrypt(_, _ []byte) { panic("RC2 is only for reading old stores") }
+func (*rc2) Encrypt(_, _ []byte) { panic("RC2 is only for reading old PKCS#12 files") }
 
 func (k *rc2) Decrypt(dst, src []byte) {
 	var r [4]uint16

@@ -30,7 +30,7 @@ func (s *Source) load() error {
 		secret.Warn(s.log, st.files.Keys.PasswordPath)
 		secret.Warn(s.log, st.files.Trust.PasswordPath)
 		for _, err := range st.skipped {
-			s.log.Warn("an entry of a store cannot be used", "err", err)
+			s.log.Warn("an entry of a key store or trust store cannot be used", "err", err)
 		}
 	}
 	s.warnOfExpiry(true)
@@ -80,7 +80,7 @@ func (w *watcher) start() (err error) {
 func (w *watcher) warnOfProblems(ctx context.Context) {
 	for _, p := range w.rehearse(ctx) {
 		if ctx.Err() == nil {
-			w.log.Warn("a handshake with the own stores fails", "err", p.Text, "advice", p.Advice)
+			w.log.Warn("the TLS handshake self-test failed", "err", p.Text, "advice", p.Advice)
 		}
 	}
 }
@@ -115,10 +115,10 @@ func (w *watcher) poll(ctx context.Context) {
 	}
 	if err := w.load(); err == nil {
 		w.loaded = w.seen
-		w.log.Info("reloaded the TLS stores", "keyStore", w.settings.KeyStore.Location, "notAfter", w.NotAfter())
+		w.log.Info("reloaded the TLS certificates", "keyStore", w.settings.KeyStore.Location, "notAfter", w.NotAfter())
 		w.warnOfProblems(ctx)
 	} else if err.Error() != w.failure {
 		w.failure = err.Error()
-		w.log.Error("cannot reload the TLS stores: the previous ones stay in use", "err", err)
+		w.log.Error("cannot reload the TLS certificates: the previous ones stay in use", "err", err)
 	}
 }

@@ -149,12 +149,12 @@ func fetchList(url string, cert, issuer *x509.Certificate) (serials, error) {
 	}
 	//lint:ignore SA1019 It belongs to ParseCRL.
 	if err := issuer.CheckCRLSignature(list); err != nil {
-		return nil, errors.New("the list is not signed by the issuer")
+		return nil, errors.New("the revocation list is not signed by the issuer")
 	}
 	for _, e := range list.TBSCertList.Extensions {
 		scope := e.Id.Equal(oidIssuingDistributionPoint)
 		if scope && !covers(e.Value, cert) || !scope && e.Critical {
-			return nil, fmt.Errorf("the list is not complete for this certificate (extension %s)", e.Id)
+			return nil, fmt.Errorf("the revocation list is not complete for this certificate (extension %s)", e.Id)
 		}
 	}
 	revoked := serials{}
@@ -194,7 +194,7 @@ func checkFresh(from, until time.Time) error {
 		until = from
 	}
 	if time.Until(from) > clockSkew || time.Since(until) > clockSkew {
-		return fmt.Errorf("the answer is valid only from %s to %s", from.Format(time.RFC3339), until.Format(time.RFC3339))
+		return fmt.Errorf("the response is valid only from %s to %s", from.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
 	return nil
 }

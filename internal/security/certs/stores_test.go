@@ -158,8 +158,8 @@ func TestBadStoreEndsTheStart(t *testing.T) {
 		"no password file":    {store: withPasswordIn(fixture("aes.pem"), "absent"), want: "password file absent: "},
 		"no file":             {store: fixture("absent"), want: " file"},
 		"empty file":          {store: tlsconf.Store{Location: tempFile(t, "")}, want: "incomplete"},
-		"part of PEM":         {store: cut("pkcs8.pem"), want: "block 2 is damaged or incomplete"},
-		"part of JKS":         {store: cut("both.jks"), want: "damaged"},
+		"part of PEM":         {store: cut("pkcs8.pem"), want: "block 2 is corrupt or incomplete"},
+		"part of JKS":         {store: cut("both.jks"), want: "corrupt"},
 		"part of PKCS#12":     {store: cut("both.p12"), want: "incomplete"},
 		"BCFKS by content":    {store: fixture("keytool.bcfks"), want: "BCFKS is not supported"},
 		"BCFKS by type":       {store: withType(fixture("both.p12"), "bcfks"), want: "BCFKS is not supported"},
@@ -318,7 +318,7 @@ func TestChangedPKCS12IsRefused(t *testing.T) {
 	}
 	plain := []byte(text("testdata/plain.p12"))
 	_, err := decode(bytes.Replace(plain, []byte("localhost"), []byte("elsewhere"), 1), "", certtest.Password, true)
-	wantError(t, err, "the file is damaged")
+	wantError(t, err, "the file is corrupt")
 }
 
 // pairOf writes a key and its chain to two files, as Kubernetes has them.

@@ -111,7 +111,7 @@ func (t *trust) explain(sent []*x509.Certificate, refusal error, now time.Time) 
 	sent = sent[:min(len(sent), maxDepth)]
 	cert := sent[0]
 	if e, ok := errors.AsType[x509.CertificateInvalidError](refusal); ok && e.Reason == x509.CANotAuthorizedForThisName {
-		return fmt.Errorf("the name constraints of an authority refuse the certificate %q or its issuer: %s", cert.Subject, e.Detail)
+		return fmt.Errorf("the name constraints of a CA refuse the certificate %q or its issuer: %s", cert.Subject, e.Detail)
 	}
 	for range sent {
 		name := nameKey(cert.RawIssuer)

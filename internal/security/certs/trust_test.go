@@ -103,7 +103,7 @@ func chainCases(t testing.TB) (*certtest.CA, map[string]chainCase) {
 	return root, map[string]chainCase{
 		"plain":                  {own: root.Issue("app")},
 		"a forged issuer":        {own: forged, want: "unknown authority"},
-		"a leaf as issuer":       {own: (&certtest.CA{Cert: root.Issue("leaf")}).Issue("app"), want: `"CN=leaf" is no authority`},
+		"a leaf as issuer":       {own: (&certtest.CA{Cert: root.Issue("leaf")}).Issue("app"), want: `"CN=leaf" is not a CA`},
 		"issuer's name recoded":  {own: renamed},
 		"expired":                {own: root.Issue("app", expired), want: `"CN=app" expired at`},
 		"expired issuer":         {own: oldIssuer.Issue("app"), want: `"CN=an issuer" expired at`},
@@ -111,11 +111,11 @@ func chainCases(t testing.TB) (*certtest.CA, map[string]chainCase) {
 		"expired root":           {own: oldRoot.Issue("app"), trusted: oldRoot.Cert},
 		"pinned":                 {own: pinned, trusted: pinned},
 		"like the pinned":        {own: root.Issue("pinned"), trusted: pinned, want: "unknown authority"},
-		"issued by the pinned":   {own: (&certtest.CA{Cert: pinned}).Issue("app"), trusted: pinned, want: "is no authority"},
+		"issued by the pinned":   {own: (&certtest.CA{Cert: pinned}).Issue("app"), trusted: pinned, want: "is not a CA"},
 
 		"subject inside":            {own: shop.Issue("", inside)},
 		"subject in other case":     {own: shop.Issue("", subjectAs("O= SHOP/CN=app", asn1.TagPrintableString))},
-		"subject outside":           {own: shop.Issue("", outside), want: `authority "CN=an issuer" refuse the certificate "CN=admin,O=Operations"`},
+		"subject outside":           {own: shop.Issue("", outside), want: `CA "CN=an issuer" refuse the certificate "CN=admin,O=Operations"`},
 		"subject in other order":    {own: shop.Issue("", subject("CN=app/O=Shop")), want: "not below a permitted name"},
 		"subject with a prefix":     {own: shop.Issue("", subject("O=Shopping/CN=app")), want: "not below a permitted name"},
 		"critical, inside":          {own: critical.Issue("", inside)},

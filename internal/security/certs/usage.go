@@ -70,9 +70,9 @@ func allows(cert *x509.Certificate, usage x509.KeyUsage) bool {
 func checkAuthority(cert *x509.Certificate) error {
 	switch {
 	case cert.Version >= 3 && !cert.IsCA:
-		return fmt.Errorf("the issuer %q is no authority: it lacks the basic constraint CA:TRUE", cert.Subject)
+		return fmt.Errorf("the issuer %q is not a CA: it lacks the basic constraint CA:TRUE", cert.Subject)
 	case !allows(cert, x509.KeyUsageCertSign):
-		return fmt.Errorf("the issuer %q is no authority: its key usage lacks keyCertSign", cert.Subject)
+		return fmt.Errorf("the issuer %q is not a CA: its key usage lacks keyCertSign", cert.Subject)
 	}
 	return nil
 }

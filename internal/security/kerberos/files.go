@@ -48,7 +48,7 @@ func readKeytab(path, principal string, permitted []int32) (*keytab.Keytab, erro
 	all, own, alike := keytab.New(), keytab.New(), keytab.New()
 	if guarded(func() error { return all.Unmarshal(data) }) != nil {
 		// The library's error quotes the file, keys included.
-		return nil, fmt.Errorf("%s is not a keytab, or is damaged: export it again", path)
+		return nil, fmt.Errorf("%s is not a keytab, or is corrupt: export it again", path)
 	}
 	sort.SliceStable(all.Entries, func(i, j int) bool { return all.Entries[i].KVNO > all.Entries[j].KVNO })
 	var others []string
@@ -86,7 +86,7 @@ func readCache(path, principal string) (t ticket, owner string, err error) {
 	}
 	var cache credentials.CCache
 	if guarded(func() error { return cache.Unmarshal(slices.Clip(data)) }) != nil {
-		return t, "", fmt.Errorf("%s is not a ticket cache, or is damaged", path)
+		return t, "", fmt.Errorf("%s is not a ticket cache, or is corrupt", path)
 	}
 	owner = fullName(cache.GetClientPrincipalName(), cache.GetClientRealm())
 	if principal != "" && owner != principal {

@@ -92,7 +92,7 @@ func (k *kdcs) ask(ctx context.Context, realm string, q question, a answer) erro
 			break
 		}
 	}
-	return fmt.Errorf("no KDC of %s answers: %s", realm, strings.Join(failures, "; "))
+	return fmt.Errorf("no KDC of %s responds: %s", realm, strings.Join(failures, "; "))
 }
 
 func refusedWith(err error, codes ...int32) bool {
@@ -168,7 +168,7 @@ func (k *kdcs) try(ctx context.Context, r route, message []byte, a answer) error
 	case err == nil:
 		return decodeAnswer(data, a)
 	case ctx.Err() != nil:
-		return errors.New("no answer in time")
+		return errors.New("no response in time")
 	}
 	return err
 }
@@ -199,7 +199,7 @@ func overTCP(c io.ReadWriter, message []byte) ([]byte, error) {
 		return nil, err
 	}
 	if size > maxAnswer {
-		return nil, fmt.Errorf("the answer declares %d bytes; the limit is %d", size, maxAnswer)
+		return nil, fmt.Errorf("the response declares %d bytes; the limit is %d", size, maxAnswer)
 	}
 	data := make([]byte, size)
 	_, err := io.ReadFull(c, data)

@@ -171,7 +171,7 @@ func TestWayToTheKDC(t *testing.T) {
 		"down":              {tcpFirst, nil, nil, false, "b/tcp", "b/tcp", ""},
 		"UDP after TCP":     {tcpFirst, udp, nil, true, "a/udp", "a/udp", ""},
 		"TCP after UDP":     {"", says([]byte("junk")), tcp, true, "a/udp a/tcp", "a/tcp", ""},
-		"UDP is off":        {tcpOnly, udp, nil, true, "", "", "no KDC of " + realm + " answers: 127.0.0.1:"},
+		"UDP is off":        {tcpOnly, udp, nil, true, "", "", "no KDC of " + realm + " responds: 127.0.0.1:"},
 		"too big for UDP":   {"", says(refusal(errorcode.KRB_ERR_RESPONSE_TOO_BIG)), tcp, false, "a/udp a/tcp", "a/udp a/tcp", ""},
 		"unavailable":       {"", says(refusal(errorcode.KDC_ERR_SVC_UNAVAILABLE)), tcp, false, "a/udp b/udp", "b/udp", ""},
 		"refusal":           {"", says(refusal(errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN)), tcp, false, "a/udp", "a/udp", "C_PRINCIPAL_UNKNOWN"},
@@ -233,7 +233,7 @@ func TestWaitForKDCsIsBounded(t *testing.T) {
 	for _, defaults := range []string{"", "udp_preference_limit = 2"} {
 		k := kdcsAt(t, defaults, addrs...)
 		k.timeout = 20 * time.Millisecond
-		wantError(t, k.ask(t.Context(), realm, text("question"), new(text)), "no KDC of "+realm+" answers: "+addrs[0])
+		wantError(t, k.ask(t.Context(), realm, text("question"), new(text)), "no KDC of "+realm+" responds: "+addrs[0])
 		if n := len(k.failed); n > maxTimeouts+1 {
 			t.Errorf("%d routes were tried", n)
 		}
@@ -246,7 +246,7 @@ func TestCloseInterruptsAnExchange(t *testing.T) {
 	k.timeout = time.Hour
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { <-asked; cancel() }()
-	wantError(t, k.ask(ctx, realm, text("question"), new(text)), "no answer")
+	wantError(t, k.ask(ctx, realm, text("question"), new(text)), "no response")
 }
 
 func TestKDCsInDNS(t *testing.T) {

@@ -203,7 +203,7 @@ func TestUnusableEntries(t *testing.T) {
 		"any principal":   {withKeytab("*", good), "a principal", ""},
 		"other principal": {withKeytab("bob", good), alice, "no key of bob@" + realm},
 		"missing":         {withKeytab(alice, good+".gone"), good + ".gone", good + ".gone"},
-		"truncated":       {withKeytab(alice, file(t, data[:len(data)-1])), "damaged", "damaged"},
+		"truncated":       {withKeytab(alice, file(t, data[:len(data)-1])), "corrupt", "corrupt"},
 		"RC4":             {withKeytab(alice, keytabFile(t, newKeytab("alice", rc4))), "allow_weak_crypto", "allow_weak_crypto"},
 		"empty cache":     {withCache(file(t, "")), "not a ticket cache", "useKeyTab=true"},
 		"keyring":         {withCache("KEYRING:persistent:1"), "type KEYRING", "useKeyTab=true"},

@@ -67,7 +67,7 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 		case committed.Version == 0:
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
 		case h.LineageStatus.Fixed != 0:
-			return nil, nil, fmt.Errorf("%w while server %d has a fixed list: run this version with members.managed there, or stop it", ErrMembersStay, h.LineageStatus.Fixed)
+			return nil, nil, fmt.Errorf("%w while server %d has static membership: run this version with members.managed there, or stop it", ErrMembersStay, h.LineageStatus.Fixed)
 		case h.LineageStatus.NoDowngradeGuard != 0 && next != committed:
 			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.LineageStatus.NoDowngradeGuard)
 		case k.DryRun:

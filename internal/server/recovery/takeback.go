@@ -16,7 +16,7 @@ import (
 
 const (
 	nothingToTakeBack = "No recovery has excluded this server. Nothing was changed."
-	takenBack         = "The recovery is taken back here. Do the same on the other servers that stay out"
+	takenBack         = "The recovery is taken back here. Do the same on the other servers that refuse to join"
 	wasDryRun         = "\nThis was a dry run: nothing was changed."
 )
 

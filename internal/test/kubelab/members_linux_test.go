@@ -107,7 +107,7 @@ func TestUpgradeAndLoseVolumes(t *testing.T) {
 		return unless(leader >= 0, "none")
 	})
 	r.loseVolumes(leader)
-	r.logs(before[leader], "handed over")
+	r.logs(before[leader], "transferred leadership")
 	r.settles("a lost volume", 3, 0)
 
 	// Writes that only the lost servers had would be gone, so there are none.

@@ -13,7 +13,7 @@ info:
     A caller adds ZooKeeper credentials with the header `X-ZooKeeper-Auth: SCHEME:DATA`, which may be repeated, or keeps
     them with its cookie through /api/v1/credentials.
 
-    openapi-python-client reads all answers once its `content_type_overrides` map application/x-ndjson, application/yaml
+    openapi-python-client reads all responses once its `content_type_overrides` map application/x-ndjson, application/yaml
     and application/vnd.sun.wadl+xml to application/octet-stream.
   license: { name: Apache-2.0 }
 servers:
@@ -122,7 +122,7 @@ paths:
   # ---- Apache's gateway
   /znodes/v1/{path}:
     description: |
-      Accept chooses among the four media types, by weight. Without it answers are JSON and errors are octet-stream.
+      Accept chooses among the four media types, by weight. Without it responses are JSON and errors are octet-stream.
       All routes outside /api/v1 also exist below the prefix of each endpoint of rest.properties.
     parameters:
       - $ref: "#/components/parameters/pathInURL"
@@ -527,7 +527,7 @@ paths:
                 base: { type: string }
                 mine: { type: string }
                 theirs: { type: string }
-                byMembers: { type: boolean, description: "If all three texts are JSON, answer with members and no sections." }
+                byMembers: { type: boolean, description: "If all three texts are JSON, respond with members and no sections." }
                 choices:
                   type: array
                   description: One for each conflict of members. A conflict without one keeps theirs.
@@ -625,8 +625,8 @@ paths:
     get:
       operationId: searchSubtree
       tags: [tree]
-      summary: Search a subtree. The answer grows while the search runs. Close the connection to stop it.
-      description: Names are also searched as they are shown, and values are unpacked and decoded. A znode matches once.
+      summary: Search a subtree. The response grows while the search runs. Close the connection to stop it.
+      description: Names are also searched as they are shown, and values are decompressed and decoded. A znode matches once.
       parameters:
         - $ref: "#/components/parameters/ensemble"
         - $ref: "#/components/parameters/path"
@@ -750,7 +750,7 @@ paths:
       summary: The last changes of a subtree, the newest first. It needs --from.
       description: |
         The routes of the history and the parameter `at` show a znode only if the caller may read it by its ACL then and
-        its ACL now. They answer 404 NotCovered if the files lack a moment.
+        its ACL now. They return 404 NotCovered if the files lack a point in time.
       parameters:
         - $ref: "#/components/parameters/ensemble"
         - $ref: "#/components/parameters/path"
@@ -860,7 +860,7 @@ paths:
     post:
       operationId: restoreValue
       tags: [history]
-      summary: Give an existing znode the value that it had at a moment. Its ACL and its children stay.
+      summary: Give an existing znode the value that it had at a point in time. Its ACL and its children stay.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -938,11 +938,11 @@ paths:
       operationId: findLocks
       tags: [locks]
       summary: Find the locks, elections, semaphores and queues in a subtree. An idle one has no znodes, and is not found.
-      description: One call visits at most 20,000 znodes. While the answer has `next`, call again with it as `after`.
+      description: One call visits at most 20,000 znodes. While the response has `next`, call again with it as `after`.
       parameters:
         - { $ref: "#/components/parameters/path" }
-        - { name: after, in: query, description: The `next` of the last answer., schema: { type: string } }
-        - { name: limit, in: query, description: The most locks in one answer., schema: { type: integer, minimum: 1, maximum: 200, default: 200 } }
+        - { name: after, in: query, description: The `next` of the last response., schema: { type: string } }
+        - { name: limit, in: query, description: The most locks in one response., schema: { type: integer, minimum: 1, maximum: 200, default: 200 } }
       responses:
         "200":
           description: A part of the search.
@@ -1012,7 +1012,7 @@ paths:
       operationId: getEnsemble
       tags: [ensemble]
       summary: The members, with one point of each chart. It needs no session, so it works without a quorum.
-      description: Call it every 1 to 5 s. Callers share an answer for 0.9 s, so drop a point whose `time` repeats. The first has no rates.
+      description: Call it every 1 to 5 s. Callers share a response for 0.9 s, so drop a point whose `time` repeats. The first has no rates.
       responses:
         "200":
           description: The ensemble.
@@ -1023,7 +1023,7 @@ paths:
     get:
       operationId: listChartPoints
       tags: [ensemble]
-      summary: The points of the charts in the last hour. The console takes one every 10 s, and each new answer of `/api/v1/ensemble` is one.
+      summary: The points of the charts in the last hour. The console takes one every 10 s, and each new response of `/api/v1/ensemble` is one.
       parameters: [{ name: after, in: query, description: The `time` of the last point that the caller has., schema: { type: string, format: date-time } }]
       responses:
         "200":
@@ -1038,10 +1038,10 @@ paths:
       operationId: getWhitelistLine
       tags: [ensemble]
       summary: The line for zoo.cfg that allows all four-letter words of the console.
-      description: It keeps `*`, or those of dirs, envi, gtmk, isro, ruok, stat and wchs that a member allows. The console cannot try other words.
+      description: It keeps `*`, or those of dirs, envi, gtmk, isro, ruok, stat and wchs that a member allows. The console cannot try others.
       responses:
         "200":
-          description: The line, and the words in it.
+          description: The line, and the four-letter words in it.
           content:
             application/json:
               schema: { type: object, required: [line, words], properties: { line: { type: string }, words: { type: array, items: { type: string } } } }
@@ -1051,7 +1051,7 @@ paths:
     get:
       operationId: runDoctor
       tags: [ensemble]
-      summary: What `paddock doctor --json` finds through the client ports. Callers share an answer for 5 s.
+      summary: What `paddock doctor --json` finds through the client ports. Callers share a response for 5 s.
       responses:
         "200":
           description: The report.
@@ -1062,7 +1062,7 @@ paths:
     post:
       operationId: handOverLeadership
       tags: [ensemble]
-      summary: Have the leader hand over to its most advanced follower, as `paddock handover` does.
+      summary: Transfer leadership to the most advanced follower, as `paddock handover` does.
       description: The error 409 NoHandOver says why not, and what to switch on.
       responses:
         "200":
@@ -1074,7 +1074,7 @@ paths:
                 required: [leader, answer]
                 properties:
                   leader: { type: string, description: The id of the new leader. }
-                  answer: { type: string, description: The old leader's words. }
+                  answer: { type: string, description: The old leader's response. }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/load:
     parameters: [{ $ref: "#/components/parameters/ensemble" }]
@@ -1082,7 +1082,7 @@ paths:
       operationId: getLoad
       tags: [ensemble]
       summary: What `paddock top --json` prints for all members. Paths outside the chroot are left out.
-      description: Call it every 1 to 5 s. Callers share an answer for 0.9 s. The first has no rates.
+      description: Call it every 1 to 5 s. Callers share a response for 0.9 s. The first has no rates.
       parameters:
         - { name: sort, in: query, schema: { type: string, enum: [requests, latency, bytes, watches, ephemerals], default: requests } }
         - { name: rows, in: query, description: The most rows of each table., schema: { type: integer, minimum: 1, maximum: 50, default: 20 } }
@@ -1593,17 +1593,17 @@ components:
         notes: { $ref: "#/components/schemas/Notes" }
     Member:
       type: object
-      description: Rates and means cover the time since the last answer. A mean is null if nothing has happened.
+      description: Rates and means cover the time since the last response. A mean is null if nothing has happened.
       required: [address, state, paddock, lag, znodes, connections, requests_per_second, latency_ms, flush_ms]
       properties:
-        id: { type: string, description: "Absent for a single server, or if a note says why." }
+        id: { type: string, description: "Absent for a standalone server, or if a note says why." }
         host: { type: string, description: Its host in the list of members. }
         address: { type: string, description: Its client port. Empty if the state is unknown. }
         state: { type: string, enum: [ready, not-ready, down, unknown] }
         reason: { type: string, description: Why it is not ready. }
         mode: { type: string, description: "leader, follower, observer, standalone or read-only. Absent if it serves no clients." }
         version: { type: string }
-        paddock: { type: boolean, description: It has said that it is paddock. Only paddock can hand over. }
+        paddock: { type: boolean, description: It has said that it is paddock. Only paddock can transfer leadership. }
         zxid: { type: string }
         lag: { type: number, nullable: true, description: Transactions that the leader has applied and this member has not. }
         znodes: { $ref: "#/components/schemas/Figure" }
@@ -1678,10 +1678,10 @@ components:
           description: A name that has `*` stands for many znodes. One that ends in `(hidden)` stands for names that need credentials.
           items: { $ref: "#/components/schemas/LoadRow" }
         clients: { type: array, description: The names are addresses., items: { $ref: "#/components/schemas/LoadRow" } }
-        rules: { type: array, description: "The keys limit.NAME of each member, the most held first.", items: { $ref: "#/components/schemas/LoadRule" } }
+        rules: { type: array, description: "The keys limit.NAME of each member, the most throttled first.", items: { $ref: "#/components/schemas/LoadRule" } }
         memory:
           type: array
-          description: The member that refuses growth, or else is nearest to its limit, and then the top znodes, clients and hosts, by their growth and then by their size.
+          description: The member that refuses growth, or else is nearest to its limit, and then the top-level znodes, clients and hosts, by their growth and then by their size.
           items:
             type: object
             required: [kind, name, bytes, percent_of_limit]
@@ -1692,7 +1692,7 @@ components:
               sessions: { type: integer, description: Of a host. }
               bytes: { type: integer, format: int64 }
               grown_bytes: { type: integer, format: int64, description: Since memory became short. }
-              grown_at: { type: string, description: The subtree of a top znode that has nearly all of its growth. }
+              grown_at: { type: string, description: The subtree of a top-level znode that has nearly all of its growth. }
               low_memory: { type: boolean, description: The member warns that memory is short. }
               refusing: { type: array, items: { type: string, enum: [znodes, watches, sessions] }, description: The kinds whose growth the member refuses. }
               percent_of_limit: { $ref: "#/components/schemas/Figure" }
@@ -1703,11 +1703,11 @@ components:
       properties:
         name: { type: string }
         server: { type: string }
-        figures: { type: string, description: Such as writes=500 bytes=5M. Empty if the rule only measures. }
+        figures: { type: string, description: Such as writes=500 bytes=5M. Empty if the limit only measures. }
         requests_per_second: { $ref: "#/components/schemas/Figure" }
         writes_per_second: { $ref: "#/components/schemas/Figure" }
         bytes_per_second: { $ref: "#/components/schemas/Figure" }
-        held_connections: { type: number, nullable: true, description: The mean number of connections that waited for the rule. }
+        held_connections: { type: number, nullable: true, description: The mean number of connections that waited for the limit. }
         connections: { $ref: "#/components/schemas/Figure" }
         refused_per_second: { $ref: "#/components/schemas/Figure" }
     LoadRow:

@@ -71,7 +71,7 @@
   {{- fail "networkPolicy.extraEgress: without a rule for restore.from, the servers would wait for ever" -}}
 {{- end }}{{ end -}}
 {{- if ge (int $v.preStopSeconds) (int $v.terminationGracePeriodSeconds) -}}
-  {{- fail "preStopSeconds: it leaves a leader no time to hand over. Raise terminationGracePeriodSeconds" -}}
+  {{- fail "preStopSeconds: it leaves a leader no time to transfer leadership. Raise terminationGracePeriodSeconds" -}}
 {{- end -}}
 {{- $keys := include "paddock.keys" (list . $plan) | fromJson -}}
 

@@ -22,7 +22,7 @@ import (
 var ErrOtherHistory = errors.New("the server's history does not continue this backup")
 
 func otherHistory(format string, args ...any) error {
-	return fmt.Errorf("%w: %s (if the server was restored or emptied, back up into a new directory)",
+	return fmt.Errorf("%w: %s (if the server was restored or wiped, back up into a new directory)",
 		ErrOtherHistory, fmt.Sprintf(format, args...))
 }
 

@@ -137,7 +137,7 @@ func TestLogOfAnotherBackup(t *testing.T) {
 	backUp(t, ofDir(early(t)), dir)
 	must(t, os.Rename(filepath.Join(recorded(t, "alltypes-standalone"), "log.1"), filepath.Join(dir, "log.1")))
 	_, err := digestAt(t, &past.Files{DataDir: dir}, past.AtZxid(2))
-	wantError(t, err, "log.1 is damaged")
+	wantError(t, err, "log.1 is corrupt")
 }
 
 // contradict gives the transactions of a log up to z other digests, under valid checksums.

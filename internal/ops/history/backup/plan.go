@@ -161,7 +161,7 @@ func (r *run) addBase(p *plan, snapshots []storage.File, have end) (end, error) 
 			continue
 		}
 		if p.First = shows; have.zxid != none {
-			p.Warnings = append(p.Warnings, fmt.Sprintf("no log continues the backup, so it lacks the moments between %s and %s",
+			p.Warnings = append(p.Warnings, fmt.Sprintf("no log continues the backup, so it has no restore points between %s and %s",
 				have.zxid, p.First))
 		}
 		return end{zxid: f.Zxid}, nil

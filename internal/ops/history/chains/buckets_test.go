@@ -82,7 +82,7 @@ func TestNewestManifestCounts(t *testing.T) {
 
 		r.spoil(c, numberedName(2), false)
 		_, err := r.restored("now")
-		wantText(r.T, err, numberedName(2)+": the manifest is damaged")
+		wantText(r.T, err, numberedName(2)+": the manifest is corrupt")
 	})
 }
 

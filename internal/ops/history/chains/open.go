@@ -111,7 +111,7 @@ func (s *Source) chains(ctx context.Context) ([]*chain, error) {
 	}
 	for _, l := range h.replaced {
 		if l.head == nil && !l.archived() {
-			s.warnf("%s is left out: it has lost its manifest, and may have another history", l.newest())
+			s.warnf("%s is left out: it has lost its manifest, and may have a different lineage", l.newest())
 		}
 	}
 	return chainsOf(h.lines...), nil
@@ -194,7 +194,7 @@ func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment
 			return nil, err
 		}
 		if files.Covers(ctx, m) {
-			s.warnf("%s has lost that moment, so an earlier chain is read: %s", damaged, c)
+			s.warnf("%s has lost that point in time, so an earlier chain is read: %s", damaged, c)
 			return files, nil
 		}
 	}
@@ -255,7 +255,7 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	case err != nil:
 		return 0, err
 	case found > 0 && since != until && !s.beginsBy(ctx, c, since):
-		s.warnf("no chain reaches from %s to %s: earlier moments are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
+		s.warnf("no chain reaches from %s to %s: earlier points in time are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
 	case found < len(all)-1:
 		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
 	}

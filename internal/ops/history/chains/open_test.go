@@ -26,10 +26,10 @@ func TestChoiceOfAChain(t *testing.T) {
 			{"now", "30h", "2", ""}, // no chain has it, and the reader of this one says so
 			{"now", "49h", "1", "an earlier one is read"},
 			{"60h", "49h", "1", "an earlier one is read"},
-			{"60h", "now", "2", "earlier moments are in"},
+			{"60h", "now", "2", "earlier points in time are in"},
 			{"now", "0x20", "1", "an earlier one is read"},
 			{"now", "0x50", "2", ""},
-			{"0x10", "0x50", "2", "earlier moments are in"},
+			{"0x10", "0x50", "2", "earlier points in time are in"},
 			{"now", "0x999", "2", ""},
 		} {
 			s, warning := r.source(), ""

@@ -148,7 +148,7 @@ func (c *chain) check(ctx context.Context) error {
 			}
 		}
 		if hex.EncodeToString(sum.Sum(nil)) != f.SHA256 {
-			return damage{fmt.Errorf("%s is damaged: its checksum differs from the manifest's", c.store.Path(c.key(f.Name)))}
+			return damage{fmt.Errorf("%s is corrupt: its checksum differs from the manifest's", c.store.Path(c.key(f.Name)))}
 		}
 	}
 	return nil

@@ -34,7 +34,7 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	if len(others) > 0 {
 		r.Others = len(others)
 		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, and a restore must name its history; "+
-			"this server has %s. Give each ensemble a target of its own, and remove what nobody needs with paddock backup histories:%s",
+			"this server has %s. Give each ensemble its own destination, and remove what nobody needs with paddock backup histories:%s",
 			t.top, t.historyOf(own).name(), describe(others))
 	}
 	for _, c := range t.all {

@@ -141,7 +141,7 @@ func (r *run) add(ctx context.Context, waited bool) error {
 // A restoredError ends a line whose server has got the data of another history. It has the claims of the next line.
 type restoredError struct{ claims []claim }
 
-func (restoredError) Error() string { return "the server was restored from another history" }
+func (restoredError) Error() string { return "the server was restored from a different lineage" }
 
 // continueLine adds to the last chain of own, and begins the next one if that is due or needed.
 func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
@@ -220,12 +220,12 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	case hasParent:
 		r.warnf("a new chain is needed: no log continues %s, as after a restore, so point-in-time restore may have a gap", r.store.Path(parent))
 	case len(claims) < len(t.unarchived()) && !r.Unattended:
-		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or emptied, back up into a new place, or give --keep-for)",
+		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or wiped, back up into a new place, or give --keep-for)",
 			backup.ErrOtherHistory, t.top)
 	case isDamage(newest.load(ctx)) && !newest.unfinished(), newest.archived:
 		r.warnf("a new chain is needed: %v", newest.load(ctx))
 	default:
-		r.warnf("a new chain is needed: the server's history continues none in %s; the server was restored or emptied, or is another one", t.top)
+		r.warnf("a new chain is needed: the server's history continues none in %s; the server was restored or wiped, or is another one", t.top)
 	}
 	return r.beginChain(ctx, t, "", notesOf(claims))
 }

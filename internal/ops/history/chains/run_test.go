@@ -62,7 +62,7 @@ func TestLastDataOutlastsFailuresAndAnEmptyServer(t *testing.T) {
 		r.wantChains("1 2")
 
 		r.serve(other)
-		wantText(r.T, r.runAfter(0, "1 2 3").Warnings, "the server was restored or emptied")
+		wantText(r.T, r.runAfter(0, "1 2 3").Warnings, "the server was restored or wiped")
 		r.runAfter(8*day, "1 2 3 4")
 		r.runAfter(8*day, "1 2 4 5")
 	})

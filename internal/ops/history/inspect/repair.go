@@ -143,7 +143,7 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		err = errors.New("a snapshot is rebuilt from a directory with snapshots and logs")
 	}
 	if files.AcceptLoss && s.Differs != nil {
-		files.Warnf("the tree differs from the digests in the logs, so acknowledged writes are lost")
+		files.Warnf("digest mismatch between the tree and the logs, so acknowledged writes are lost")
 		s.flaw = nil
 	}
 	if files.AcceptLoss && s.shows() > s.From.LastZxid {

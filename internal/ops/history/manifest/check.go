@@ -157,7 +157,7 @@ func (r *Report) checkFile(fsys vfs.FS, path string, f File) error {
 	case size < f.Size:
 		flaw.Text = fmt.Sprintf("%s is cut short: it has %d of %d bytes", path, size, f.Size)
 	default:
-		flaw.Text = path + " is damaged: its checksum differs from the manifest's"
+		flaw.Text = path + " is corrupt: its checksum differs from the manifest's"
 	}
 	if f.IsLog() {
 		// Each entry has a checksum too. If none of those explains the difference, this is another log.

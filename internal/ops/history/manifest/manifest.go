@@ -110,7 +110,7 @@ func Decode(text []byte) (*Manifest, error) {
 	m := new(Manifest)
 	if json.Unmarshal(text, &s) != nil || json.Compact(&body, s.Backup) != nil ||
 		fmt.Sprintf("%x", sha256.Sum256(body.Bytes())) != s.SHA256 {
-		return nil, errors.New("the manifest is damaged")
+		return nil, errors.New("the manifest is corrupt")
 	}
 	if err := json.Unmarshal(s.Backup, m); err != nil || m.Version != version {
 		return nil, errors.New("the manifest is that of a later version of paddock")

@@ -188,7 +188,7 @@ func (a *archive) addTar(r *io.SectionReader) (size int64, err error) {
 		case err != nil:
 			return at, err
 		case head.Typeflag != tar.TypeReg || !manifest.IsFileName(head.Name) && !manifest.IsName(head.Name):
-			return at, fmt.Errorf("%q is not a file of a backup (unpack another program's archive, and name the directory)", head.Name)
+			return at, fmt.Errorf("%q is not a file of a backup (extract another program's archive, and name the directory)", head.Name)
 		case a.entries[head.Name].content != nil && !manifest.IsName(head.Name):
 			return at, fmt.Errorf("two archives have %s: give one full backup, and those that continue it", head.Name)
 		}

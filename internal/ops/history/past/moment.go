@@ -112,7 +112,7 @@ func (m Moment) String() (s string) {
 }
 
 // Type names the value in the help of a flag.
-func (m Moment) Type() string { return "MOMENT" }
+func (m Moment) Type() string { return "POINT" }
 
 // Includes reports whether p has happened at m.
 func (m Moment) Includes(p Point) bool {

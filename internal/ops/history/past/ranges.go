@@ -115,7 +115,7 @@ func (l *listing) withRanges(err error) error {
 		return err
 	}
 	if ranges, _ := l.ranges(nil); ranges != nil {
-		return fmt.Errorf("%w\nthe intact parts have %s: name one of these moments", err, l.describe(ranges))
+		return fmt.Errorf("%w\nthe intact parts have %s: name one of these points in time", err, l.describe(ranges))
 	}
 	return err
 }

@@ -161,7 +161,7 @@ func (f *Files) Replay(ctx context.Context, src *storage.Source, until proto.Zxi
 }
 
 // ErrDigest means that a log contradicts the snapshot before it, or itself.
-var ErrDigest = errors.New("the tree differs from its digest")
+var ErrDigest = errors.New("the tree has a digest mismatch")
 
 // source opens the files without the snapshot named hidden.
 func (l *listing) source(hidden string) (*storage.Source, error) {

@@ -70,7 +70,7 @@ func (b *bucket) explain(doing, name string, err error) error {
 		return nil
 	}
 	o := b.client.Options()
-	at := "the store at " + cmp.Or(aws.ToString(o.BaseEndpoint), "Amazon's region "+o.Region)
+	at := "the object store at " + cmp.Or(aws.ToString(o.BaseEndpoint), "Amazon's region "+o.Region)
 	answer, answered := errors.AsType[smithy.APIError](err)
 	request, sent := errors.AsType[*url.Error](err)
 	network, _ := errors.AsType[net.Error](err)
@@ -85,12 +85,13 @@ func (b *bucket) explain(doing, name string, err error) error {
 	case codeOf(err) == "InvalidObjectState":
 		err = fmt.Errorf("%w (InvalidObjectState)", ErrArchived)
 	case answered:
-		text := fmt.Sprintf("%s answers %s: %s", at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."))
+		text := fmt.Sprintf("%s returned %s: %s",
+			at, answer.ErrorCode(), strings.TrimSuffix(answer.ErrorMessage(), "."))
 		err = answerError{text + b.advice(doing, answer.ErrorCode()), isRefusal(err)}
 	case errors.Is(err, os.ErrDeadlineExceeded), network != nil && network.Timeout():
-		err = fmt.Errorf("%s was silent for %s", at, silence)
+		err = fmt.Errorf("%s did not respond for %s", at, silence)
 	case errors.As(err, new(*tls.CertificateVerificationError)) && sent:
-		err = fmt.Errorf("%s: %w (AWS_CA_BUNDLE names a file of authorities)", at, request.Err)
+		err = fmt.Errorf("%s: %w (AWS_CA_BUNDLE names a file of CA certificates)", at, request.Err)
 	case sent:
 		err = fmt.Errorf("%s: %w", at, request.Err)
 	}
@@ -137,9 +138,10 @@ func (b *bucket) advice(doing, code string) string {
 		return " (check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile)"
 	case "AccessDenied":
 		if doing == "writing" && b.encryption.kind == "" {
-			return " (check the key and its rights; if the bucket demands encryption, set " + encryptionVariable + ")"
+			return " (check the key and its permissions; if the bucket demands encryption, set " +
+				encryptionVariable + ")"
 		}
-		return " (check the key and its rights)"
+		return " (check the key and its permissions)"
 	case "PermanentRedirect", "AuthorizationHeaderMalformed":
 		return " (set AWS_REGION to the bucket's region)"
 	case "NoSuchBucket":

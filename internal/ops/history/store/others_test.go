@@ -108,7 +108,7 @@ func TestRetries(t *testing.T) {
 				if c.failures < c.attempts {
 					must(t, err)
 				} else {
-					wantError(t, err, "answers "+c.code)
+					wantError(t, err, "returned "+c.code)
 				}
 				if took := time.Since(began); attempts.Load() != c.attempts || took > 2*time.Minute {
 					t.Errorf("%d attempts in %v, want %d", attempts.Load(), took, c.attempts)

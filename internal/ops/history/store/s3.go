@@ -39,7 +39,7 @@ func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 	rest, ok := strings.CutPrefix(url, "s3://")
 	name, prefix, _ := strings.Cut(rest, "/")
 	if !ok || name == "" || strings.ContainsAny(name, ":@?") || strings.Contains("/"+prefix+"/", "/../") {
-		return nil, errors.New("the URL of a store is s3://BUCKET/PREFIX; its keys and its endpoint come from the environment, such as AWS_ENDPOINT_URL")
+		return nil, errors.New("the URL of an object store is s3://BUCKET/PREFIX; its keys and its endpoint come from the environment, such as AWS_ENDPOINT_URL")
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(httpClient(dial)), config.WithLogger(logging.Nop{}))
 	if err != nil {
@@ -152,7 +152,7 @@ func (d *download) resume(p []byte) (int, error) {
 		return 0, errors.New("the download broke off, and the object has changed since")
 	case out.ContentRange == nil:
 		out.Body.Close()
-		return 0, errors.New("the download broke off, and the store cannot continue it")
+		return 0, errors.New("the download broke off, and the object store cannot resume it")
 	}
 	d.ReadCloser = out.Body
 	return out.Body.Read(p)

@@ -50,10 +50,10 @@ const (
 var ErrChanged = errors.New("another backup has written it meanwhile")
 
 // ErrRefused means that the store has understood a request, and does not allow it.
-var ErrRefused = errors.New("the store refuses it")
+var ErrRefused = errors.New("the object store refuses it")
 
 // ErrArchived means that an object exists, but must be retrieved from an archive storage class before it can be read.
-var ErrArchived = errors.New("the object is archived: retrieve it in the store first")
+var ErrArchived = errors.New("the object is archived: retrieve it in the object store first")
 
 // Open returns the store at s3://BUCKET/PREFIX, or that in a directory.
 func Open(ctx context.Context, name string) (Store, error) {

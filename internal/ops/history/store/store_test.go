@@ -122,7 +122,7 @@ func TestS3Refusals(t *testing.T) {
 func TestURLs(t *testing.T) {
 	for _, url := range []string{"s3://", "s3:/b/p", "S3://b/p", "gs://b/p", "https://127.0.0.1/b", "s3://key:secret@b/p", "s3://b/../c"} {
 		_, err := Open(t.Context(), url)
-		wantError(t, err, "the URL of a store is s3://BUCKET/PREFIX")
+		wantError(t, err, "the URL of an object store is s3://BUCKET/PREFIX")
 	}
 	if i := slices.IndexFunc([]string{"s3", "./s3://b", `C:\backup`, "C://backup"}, IsURL); i >= 0 {
 		t.Errorf("directory %d is taken for a URL", i)
@@ -195,12 +195,12 @@ func TestSilentStore(t *testing.T) {
 		if waited := time.Since(began); waited != silence {
 			t.Errorf("the call has waited %v", waited)
 		}
-		wantError(t, err, "was silent for 20s")
+		wantError(t, err, "did not respond for 20s")
 		_, err = s.Put(t.Context(), "x", make([]byte, 1<<20), Any)
-		wantError(t, err, "writing s3://backups/x: the store at http://127.0.0.1:")
-		wantError(t, err, "was silent")
+		wantError(t, err, "writing s3://backups/x: the object store at http://127.0.0.1:")
+		wantError(t, err, "did not respond")
 		_, err = get(t, s, "half")
-		wantError(t, err, "was silent")
+		wantError(t, err, "did not respond")
 	})
 }
 
@@ -241,5 +241,5 @@ func TestDownloadGoesOn(t *testing.T) {
 		t.Errorf("got %q, %v", data, err)
 	}
 	_, err := get(t, s, "no-ranges")
-	wantError(t, err, "cannot continue")
+	wantError(t, err, "cannot resume")
 }

@@ -45,7 +45,7 @@ func (l List) Sessions(ctx context.Context, c words.Client) (seats map[string]Se
 		}
 	}
 	note(refused, "To see the clients' addresses, add cons to 4lw.commands.whitelist of ", ".")
-	note(silent, "The clients of ", " are unknown, because no answer came from there.")
+	note(silent, "The clients of ", " are unknown, because there was no response.")
 	note(unnamed, "To see the clients of ", ", name all members in --server.")
 	return seats, notes
 }

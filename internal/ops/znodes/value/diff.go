@@ -69,7 +69,7 @@ func compare(a, b *Value, indent bool) Diff {
 	case a.Data == nil && len(b.Data) == 0:
 		d.Note = "The value was null and becomes empty."
 	case before == after:
-		d.Note = "The values differ only in their line ends, their packing, or bytes that are not text."
+		d.Note = "The values differ only in their line ends, their compression, or bytes that are not text."
 	case before != "" && after != "" && strings.HasSuffix(before, "\n") != strings.HasSuffix(after, "\n"):
 		d.Note = "Only one of the values ends with a line end."
 	}

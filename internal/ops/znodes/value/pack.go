@@ -14,7 +14,7 @@ import (
 // MaxUnpacked bounds the bytes of an unpacked value. A znode of 1 MiB can unpack to 1 GiB.
 const MaxUnpacked = 4 << 20
 
-var errUnpacksTooLarge = fmt.Errorf("it unpacks to more than %d MiB", MaxUnpacked>>20)
+var errUnpacksTooLarge = fmt.Errorf("it decompresses to more than %d MiB", MaxUnpacked>>20)
 
 // packingOf knows the headers of RFC 1952 and RFC 1950.
 func packingOf(data []byte) string {
@@ -44,7 +44,7 @@ func unpack(data []byte, packing string) (plain []byte, err error) {
 	case len(plain) > MaxUnpacked:
 		return nil, errUnpacksTooLarge
 	case packed.Len() > 0: // an edit would lose them
-		return nil, errors.New("other bytes follow the packed data")
+		return nil, errors.New("other bytes follow the compressed data")
 	}
 	return plain, nil
 }

@@ -72,7 +72,7 @@ func Open(data []byte, view View) *Value {
 			v.plain = plain
 		} else {
 			if view.Packing != "" || errors.Is(err, errUnpacksTooLarge) || !subtree.IsText(data) { // text can begin like zlib
-				v.note = fmt.Sprintf("The value is not unpacked with %s: %v.", v.Packing, err)
+				v.note = fmt.Sprintf("The value is not decompressed with %s: %v.", v.Packing, err)
 			}
 			v.Packing = Plain
 		}

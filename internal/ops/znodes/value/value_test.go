@@ -49,7 +49,7 @@ func TestShow(t *testing.T) {
 		{"gzip", packed("[]", Gzip), View{}, View{JSON, UTF8, Gzip}, "[]", ""},
 		{"zlib", packed(gbkHello, Zlib), View{}, View{Text, GBK, Zlib}, "你好", ""},
 		{"packed, on request as it is", packed("a", Gzip), View{Packing: Plain}, View{Hex, UTF8, Plain}, "", ""},
-		{"not packed", "a", View{Packing: Gzip}, View{Text, UTF8, Plain}, "a", "not unpacked with gzip"},
+		{"not packed", "a", View{Packing: Gzip}, View{Text, UTF8, Plain}, "a", "not decompressed with gzip"},
 		{"bytes after zlib", packed("a", Zlib) + "b", View{}, View{Hex, UTF8, Plain}, "", "other bytes follow"},
 		{"too large to unpack", packed(strings.Repeat("a", MaxUnpacked+1), Gzip), View{}, View{Hex, UTF8, Plain}, "", "more than 4 MiB"},
 		{"too large to lay out", `["` + strings.Repeat("a", maxHighlighted) + `"]`, View{}, View{JSON, UTF8, Plain}, "", "not laid out"},

@@ -168,7 +168,8 @@ func (s *Session) Client(ctx context.Context) (*zk.Client, error) {
 }
 
 func (s *Session) unavailable() error {
-	return Errorf(http.StatusServiceUnavailable, "Unavailable", "no server of the ensemble %s answers", s.ensemble.Name)
+	return Errorf(http.StatusServiceUnavailable, "Unavailable",
+		"no server of the ensemble %s responds", s.ensemble.Name)
 }
 
 // Release ends one use. For a session of Open it returns when the session is closed.

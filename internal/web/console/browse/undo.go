@@ -31,7 +31,7 @@ func (s selection) parseUndo() (past.Query, error) {
 	}
 	q, err := s.parse()
 	if err == nil && q.Since.IsLatest() {
-		return q, api.BadRequest("since must name a moment in the past")
+		return q, api.BadRequest("since must name a past point in time")
 	}
 	return q, err
 }
@@ -92,7 +92,7 @@ func restoreValue(r request, b *restoring) error {
 		return err
 	}
 	if m.IsLatest() {
-		return api.BadRequest("at must name a moment in the past")
+		return api.BadRequest("at must name a past point in time")
 	}
 	old, err := history.Value(r.Context(), b.Path, m)
 	if err != nil {

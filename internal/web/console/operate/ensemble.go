@@ -50,7 +50,7 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
 	var refusing []string
 	for _, m := range r.List {
-		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the list of members has no client address: name it in --server"})
+		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the server list has no client address: name it in --server"})
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}
@@ -133,7 +133,7 @@ func (o *Operator) handOver(c *api.Call) error {
 	case addrs == nil:
 		return refused("none of the servers leads an ensemble")
 	case i >= 0 && !v.Members[i].Paddock:
-		return refused("the leader is Apache's server, which cannot hand over").WithHint("Restart the leader, and the others elect a new one.")
+		return refused("the leader is Apache's server, which cannot transfer leadership").WithHint("Restart the leader, and the others elect a new one.")
 	}
 	client := s.Words()
 	client.Timeout = handOverTime
@@ -142,7 +142,7 @@ func (o *Operator) handOver(c *api.Call) error {
 	if err != nil {
 		return refused(err.Error()) // it says what to switch on
 	}
-	c.Log.Warn("the lead is handed over", "ensemble", s.Name, "leader", done.Leader, "by", c.Who)
+	c.Log.Warn("transferred leadership", "ensemble", s.Name, "leader", done.Leader, "by", c.Who)
 	return c.JSON(struct {
 		Leader int64  `json:"leader,string"`
 		Answer string `json:"answer"`

@@ -32,10 +32,10 @@ export async function whitelistNotice(signal) {
       'Add this line to each zoo.cfg, and restart one server at a time.'),
     copyable(line, 'line'),
     h('p', { class: 'hint' },
-      !words.includes('*') && 'Keep any other words you already allow. ',
-      'Anyone who can reach a client port can send these words.',
-      ifHas('tops', ' The word tops shows the names of ACL-protected znodes.'),
-      ifHas('dump', ' The words dump and wchc show the names of ACL-protected znodes.'),
-      ifHas('hand', ' The word hand changes the leader.')),
+      !words.includes('*') && 'Keep any other four-letter words you already allow. ',
+      'Anyone who can reach a client port can send these commands.',
+      ifHas('tops', ' The tops command shows the names of ACL-protected znodes.'),
+      ifHas('dump', ' The dump and wchc commands show the names of ACL-protected znodes.'),
+      ifHas('hand', ' The hand command changes the leader.')),
   ]);
 }
