@@ -148,7 +148,9 @@ var kafka = application{
 	leads:   "successfully elected as the controller",
 }
 
-const chrootBroker = broker + " --override zookeeper.connect=zk1:21810,zk2:21810,zk3:21810/kafka"
+// chrootBroker applies retention every second, so that a drill notices a wrong setting.
+const chrootBroker = broker + " --override zookeeper.connect=zk1:21810,zk2:21810,zk3:21810/kafka" +
+	" --override log.initial.task.delay.ms=1000 --override log.retention.check.interval.ms=1000"
 
 var kafkaInChroot = application{
 	name: "kafka",

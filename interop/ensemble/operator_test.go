@@ -43,28 +43,30 @@ var (
 	promptLine   = regexp.MustCompile(`^([\w,]+)\$ (.*)`)
 )
 
-// runbookSteps returns the steps under a heading of the page.
-func runbookSteps(page, heading string) (steps []runbookStep) {
-	_, section, _ := strings.Cut(page, "\n### "+heading+"\n")
+// runbookBlocks returns the steps of each code block between a heading of the page and the next heading.
+func (o *operator) runbookBlocks(heading string) (blocks [][]runbookStep) {
+	o.t.Helper()
+	_, section, _ := strings.Cut(textOf(o.t, runbookPage), "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for _, block := range consoleBlock.FindAllStringSubmatch(section, -1) {
+		var steps []runbookStep
 		for line := range strings.Lines(block[1]) {
 			if m := promptLine.FindStringSubmatch(line); m != nil {
 				steps = append(steps, runbookStep{hosts: strings.Split(m[1], ","), command: m[2]})
 			}
 		}
+		blocks = append(blocks, steps)
 	}
-	return steps
+	if len(slices.Concat(blocks...)) == 0 {
+		o.t.Fatalf("the page has no steps under %q", heading)
+	}
+	return blocks
 }
 
 // follow returns the number of commands, counted once for each host.
-func (o *operator) follow(heading string) (commands int) {
+func (o *operator) follow(blocks [][]runbookStep) (commands int) {
 	o.t.Helper()
-	steps := runbookSteps(textOf(o.t, runbookPage), heading)
-	if len(steps) == 0 {
-		o.t.Fatalf("the page has no steps under %q", heading)
-	}
-	for _, step := range steps {
+	for _, step := range slices.Concat(blocks...) {
 		o.take(step)
 		commands += len(step.hosts)
 	}
@@ -125,6 +127,8 @@ func (o *operator) localize(h *host, text string) string {
 		"/var/lib/clickhouse", h.file("clickhouse"),
 		"/var/lib/hadoop-hdfs", h.file("data"),
 		"/var/lib/postgresql", h.file("data"),
+		"--path /app", "--path /" + o.app.name,
+		"/etc/kafka", h.file(""),
 		"/etc/patroni", h.file(""),
 		"deploy/", deploy + "/",
 		"/var/solr/data", h.file("cores"),

@@ -23,6 +23,11 @@ type drill struct {
 }
 
 var drills = []drill{
+	{"Bring an application forward", "forward", kafkaInChroot, advanceKafka},
+	{"Bring an application forward", "forward", clickhouse, advanceClickHouse},
+	{"Bring an application forward", "forward", solrInChroot, advance},
+	{"Bring an application forward", "forward", flink, advanceFlink},
+	{"Patroni after a restore", "restore", patroni, advancePatroni},
 	{"Kafka after a deletion", "deletion", kafkaInChroot, deleteAll("/kafka")},
 	{"ClickHouse after a deletion", "deletion", clickhouse, deleteAll("/clickhouse")},
 	{"Solr after a deletion", "deletion", solrInChroot, deleteSolr},
@@ -30,11 +35,9 @@ var drills = []drill{
 	{"HDFS after a deletion", "deletion", hdfs, deleteAll("/hadoop-ha")},
 	{"Dubbo after a deletion", "deletion", dubbo, deleteAll("/dubbo")},
 	{"Patroni after a deletion", "deletion", patroni, deleteAll("/service/shop")},
-	{"Bring an application forward", "restore", flink, advanceFlink},
 	{"Kafka after a restore", "restore", kafkaInChroot, advanceKafka},
 	{"ClickHouse after a restore", "restore", clickhouse, advanceClickHouse},
 	{"Solr after a restore", "restore", solrInChroot, advance},
-	{"Patroni after a restore", "restore", patroni, advancePatroni},
 }
 
 // reactionTime is how long an application runs without its znodes before the operator acts.
@@ -62,6 +65,7 @@ func TestEveryRunbookHasADrill(t *testing.T) {
 	for _, d := range drills {
 		drilled = append(drilled, d.heading)
 	}
+	drilled = slices.Compact(drilled)
 	if !slices.Equal(headings, drilled) {
 		t.Errorf("the page has\n%q\nbut the drills follow\n%q", headings, drilled)
 	}
@@ -84,7 +88,7 @@ func (d drill) run(t *testing.T) {
 	o.note("=== accident")
 	d.accident(o)
 	o.note("=== recovery")
-	commands := o.follow(d.heading)
+	commands := d.followRunbook(o)
 	o.checkRecovered("recovered")
 
 	o.note("=== restart")
@@ -93,8 +97,28 @@ func (d drill) run(t *testing.T) {
 	o.startApplication()
 	o.checkRecovered("restarted")
 	o.noMismatch()
-	fmt.Printf("counted: %-28s %2d commands; units: %3d done, %d failed, %d lost as documented\n",
-		d.heading, commands, len(o.units("acknowledged")), len(o.units("failed")), len(o.forfeited))
+	fmt.Printf("counted: %-8s %-10s %2d commands; units: %3d done, %d failed, %d lost as documented\n",
+		d.scenario, app.name, commands, len(o.units("acknowledged")), len(o.units("failed")), len(o.forfeited))
+}
+
+// followRunbook runs the drill's section and, except after a deletion, the full restore that the page shows once
+// for all applications. It returns the number of commands taken from the page.
+func (d drill) followRunbook(o *operator) int {
+	o.t.Helper()
+	own, restore := o.runbookBlocks(d.heading), o.runbookBlocks("After a restore")
+	switch d.scenario {
+	case "forward": // the page describes stopping and starting only in prose
+		o.systemctl("stop", o.workload)
+		o.systemctl("stop", o.hosts...)
+		commands := o.follow(slices.Concat(restore, own))
+		o.systemctl("start", o.hosts...)
+		o.systemctl("start", o.workload)
+		return commands
+	case "restore": // the first block stops the application
+		return o.follow(slices.Concat(own[:1], restore, own[1:]))
+	default:
+		return o.follow(own)
+	}
 }
 
 // checkRecovered checks old and new work. As administration, it creates, drops and recreates a ledger with the
@@ -193,7 +217,7 @@ func (o *operator) leaveFirstBehind() {
 	o.work()
 }
 
-// advanceKafka also enlarges, reassigns and recreates topics. With the consumer group's offsets, there are 68 partitions.
+// advanceKafka also enlarges, reassigns and recreates topics. With the consumer group's offsets, there are 74 partitions.
 func advanceKafka(o *operator) {
 	change := func(changes string) {
 		o.workload.command = o.app.ledgers + " " + changes
@@ -204,6 +228,7 @@ func advanceKafka(o *operator) {
 	change("move-to-1")
 	o.markRestorePoint()
 	change("enlarge move-to-2 recreate")
+	o.addLedger("archive") // the rebuild forgets this topic's retention; see Topics.java
 	o.leaveFirstBehind()
 	o.stale = o.hosts[0] // otherwise luck could elect the right leaders
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +25,8 @@ public class Topics extends Ledgers {
     private static final int PARTITIONS = 6;
     /** A reassignment leaves this partition with one replica, so that it can move between two brokers. */
     private static final TopicPartition MOVED = new TopicPartition("orders", 1);
+    /** This topic's messages are older than the default retention, so Kafka deletes them if its setting is lost. */
+    private static final String ARCHIVE = "archive";
 
     private final Group group = new Group("orders");
     private final Admin admin = Admin.create(Client.CONFIG);
@@ -71,9 +74,10 @@ public class Topics extends Ledgers {
         for (int p = 0; p < partitions; p++) {
             replicas.put(p, List.of(1, 2));
         }
+        Map<String, String> settings = topic.equals(ARCHIVE) ? Map.of("retention.ms", "-1") : Map.of();
         while (true) {
             try {
-                admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
+                admin.createTopics(List.of(new NewTopic(topic, replicas).configs(settings))).all().get();
                 return;
             } catch (ExecutionException e) {
                 if (!(e.getCause() instanceof TopicExistsException)) {
@@ -92,8 +96,10 @@ public class Topics extends Ledgers {
     @Override
     void write(String topic, String unit) throws Exception {
         int partitions = producer.partitionsFor(topic).size();
+        Duration age = topic.equals(ARCHIVE) ? Duration.ofDays(30) : Duration.ZERO;
+        Long timestamp = System.currentTimeMillis() - age.toMillis();
         for (int p = 0; p < partitions; p++) {
-            producer.send(new ProducerRecord<>(topic, p, null, unit + " " + p + " " + partitions)).get();
+            producer.send(new ProducerRecord<>(topic, p, timestamp, null, unit + " " + p + " " + partitions)).get();
         }
     }
 
