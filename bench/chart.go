@@ -16,13 +16,13 @@ type panel struct {
 	scenario, metric string
 }
 
+// panels are the rows of the README's table that bench/run table measures.
 var panels = []panel{
-	{"Pipelined reads/s", 1, readDeep.name, throughput},
-	{"Pipelined writes/s", 1, writeDeep.name, throughput},
+	{"Reads/s, 50 clients", 1, read.name, throughput},
+	{"Writes/s, 50 clients", 1, write.name, throughput},
 	{"Pipelined writes/s, three servers", ensembleSize, writeDeep.name, throughput},
-	{"Multis/s, of four writes each", 1, multi.name, throughput},
-	{"Memory for a million keys, MiB", 1, million.name, "memory"},
-	{"Restart with a million keys, ms", 1, million.name, "restart after kill -9"},
+	{"Start with an empty directory, ms", 1, startup.name, "start to first read"},
+	{"Memory for a million znodes, MiB", 1, million.name, "memory"},
 }
 
 var charted = []struct{ system, label string }{{"paddock", "paddock"}, {"apache", "Apache"}, {"etcd", "etcd"}}

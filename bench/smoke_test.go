@@ -221,11 +221,11 @@ func TestSummary(t *testing.T) {
 func TestEtcdTableAndChart(t *testing.T) {
 	var r results
 	for system, v := range map[string]float64{"paddock": 800_000, "apache": 200_000, "echo": 900_000, "etcd": 20_000} {
-		r.add(1, readDeep.name, system, []metric{{throughput, "ops/s", v, true}})
+		r.add(1, read.name, system, []metric{{throughput, "ops/s", v, true}})
 	}
-	r.add(1, writeDeep.name, "paddock", []metric{{throughput, "ops/s", 1000, true}})
+	r.add(1, write.name, "paddock", []metric{{throughput, "ops/s", 1000, true}})
 	var out strings.Builder
-	if r.writeEtcd(&out); !strings.HasSuffix(out.String(), "| read 50×16 | 20,000 ops/s | 40.0 | – | – | – | – |\n") {
+	if r.writeEtcd(&out); !strings.HasSuffix(out.String(), "| read 50×1 | 20,000 ops/s | 40.0 | – | – | – | – |\n") {
 		t.Error(&out)
 	}
 	var chart struct {

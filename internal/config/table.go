@@ -134,7 +134,8 @@ func standaloneTable() []section {
 		}},
 		{title: "Storage", rows: []row{
 			{key: "snapCount", kind: number, def: "100000", lo: 2, raise: true, bind: func(c *Config) any { return &c.SnapCount },
-				doc: "Transactions between [snapshots](../data/storage.md#snapshots)."},
+				doc: "Transactions between [snapshots](../data/storage.md#snapshots). " +
+					"Unless this or `snapSizeLimitInKb` is set, the interval is roughly 400,000."},
 			{key: "snapSizeLimitInKb", kind: size, unit: kib, def: "4194304", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.SnapSizeLimit },
 				doc: "KiB of log between snapshots; 0 or less is off."},
 			{key: "txnLogSizeLimitInKb", kind: size, unit: kib, def: "-1", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.TxnLogSizeLimit },

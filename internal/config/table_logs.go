@@ -37,7 +37,7 @@ func logsSection() section {
 	formats := []string{string(logging.Text), string(logging.JSON)}
 	return section{title: "Logs", rows: []row{
 		{key: "log.level", kind: text, check: parsedBy(logging.ParseLevel), bind: func(c *Config) any { return &c.logKeys.level },
-			doc: "paddock only. ERROR, WARN, INFO, DEBUG or TRACE. It overrides the two thresholds."},
+			doc: "paddock only. ERROR, WARN, INFO or DEBUG (TRACE means DEBUG). It overrides the two thresholds."},
 		{key: "console.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
 			bind: func(c *Config) any { return &c.logKeys.consoleLevel }, doc: "Log level for standard error."},
 		{key: "log.threshold", kind: text, def: "INFO", empty: "is empty: the default applies",
