@@ -67,10 +67,15 @@ func (o *serverLogs) openFile(r logging.Rotation, format logging.Format, other *
 		return nil, err
 	}
 	// A missing data directory is probably being moved. Recreating it would block the symlink that replaces it.
-	file.CreateDir = !slices.ContainsFunc(o.dataDirs, func(dir string) bool {
+	isMissingParent := func(dir string) bool {
 		rel, err := filepath.Rel(vfs.Abs(dir), vfs.Abs(r.Path))
-		return err == nil && filepath.IsLocal(rel)
-	})
+		if err != nil || !filepath.IsLocal(rel) {
+			return false
+		}
+		exists, _ := vfs.Exists(vfs.OS, dir)
+		return !exists
+	}
+	file.MayCreateDir = func() bool { return !slices.ContainsFunc(o.dataDirs, isMissingParent) }
 	w := logging.NewWriter(file)
 	w.SetFormat(format)
 	o.files = append(o.files, w)

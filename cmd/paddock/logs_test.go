@@ -4,11 +4,14 @@ package main
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"paddock/internal/config"
+	"paddock/internal/observe/logging"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -69,6 +72,24 @@ func TestLogsInFiles(t *testing.T) {
 	out, err := paddock("server", "--log-file", dir, s.ConfigFile()).CombinedOutput()
 	if err == nil || !strings.HasPrefix(string(out), "paddock: log.file: ") {
 		t.Errorf("a directory as the log: %v: %s", err, out)
+	}
+}
+
+func TestLogDirectoryInsideDataDir(t *testing.T) {
+	for removed, want := range map[string]bool{"data/logs": true, "data": false} {
+		t.Run(removed, func(t *testing.T) {
+			top := t.TempDir()
+			cfg := config.Logs{File: logging.Rotation{Path: filepath.Join(top, "data/logs/server.log")}}
+			logs, err := openLogs(cfg, logging.NewWriter(io.Discard), filepath.Join(top, "data"))
+			must(t, err)
+			must(t, os.RemoveAll(filepath.Join(top, removed)))
+			logs.log.Info("a line")
+			logs.files[0].Flush(servertest.Patience)
+			_, err = os.Stat(filepath.Join(top, removed))
+			if got := err == nil; got != want {
+				t.Errorf("%s was recreated: %t, want %t", removed, got, want)
+			}
+		})
 	}
 }
 

@@ -25,7 +25,7 @@ type Rotation struct {
 // before it.
 type File struct {
 	Rotation
-	CreateDir bool // each Write recreates a missing directory
+	MayCreateDir func() bool // reports whether a Write may recreate a missing directory; nil is never
 
 	warn    func(error)
 	failing bool
@@ -35,7 +35,7 @@ type File struct {
 // writing or rotating begins to fail.
 func NewFile(r Rotation, warn func(error)) (*File, error) {
 	f := NewLazyFile(r, warn)
-	f.CreateDir = true
+	f.MayCreateDir = func() bool { return true }
 	if info, err := os.Stat(r.Path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		return f, nil // to open it would wait for its reader
 	}
@@ -91,7 +91,7 @@ func (f *File) fitting(p []byte) []byte {
 }
 
 func (f *File) append(p []byte) (int, error) {
-	if f.CreateDir {
+	if f.MayCreateDir != nil && f.MayCreateDir() {
 		if err := userdir.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
 			return 0, err
 		}
