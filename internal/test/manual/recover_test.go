@@ -37,6 +37,7 @@ var disasters = map[string]func(d *drill, heading string){
 	"Keep the data of the survivor":       keepSurvivor,
 	"Keep the data of the repaired site":  keepRepairedSite,
 	"Rehearse or revert a site failover":  takeRehearsalBack,
+	"Wipe a container":                    wipeContainer,
 	"Most volumes are lost":               loseTwoVolumes,
 	"Revert a container recovery":         recoverByMistake,
 	"All volumes are lost":                loseAllVolumes,
@@ -333,6 +334,12 @@ func takeRehearsalBack(d *drill, heading string) {
 	d.follow(heading)
 	d.hosts = []int{1, 2, 3}
 	stranded.lost, rehearsed.lost = false, true
+}
+
+func wipeContainer(d *drill, heading string) {
+	d.do("$ docker compose up -d")
+	d.write()
+	d.followWhileWriting(heading)
 }
 
 func loseTwoVolumes(d *drill, heading string) {

@@ -12,6 +12,7 @@ echo 'ZOO_CFG_EXTRA=quickFailover=false syncLimit=10 preAllocSize=0' > steady
 
 # docker compose is a program of its own here.
 docker() {
+  [[ $1 == compose ]] || { command docker "$@"; return; }
   docker-compose --progress quiet -f "${clone:?}/deploy/compose/compose.yaml" -f more.yaml "${@:2}"
 }
 
