@@ -56,6 +56,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is predicted to run out of disk space for transaction logs within a day."}
+      - alert: PaddockRepairFails
+        expr: paddock_data_repair_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot repair its deleted or replaced data files, so a restart can lose writes. Run paddock status for the reason."}
       - alert: PaddockHistoryCut
         expr: paddock_history_cut == 1
         for: 1h

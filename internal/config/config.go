@@ -72,6 +72,7 @@ type Config struct {
 	SerializeLastZxid     bool          // serializeLastProcessedZxid.enabled
 	DigestEnabled         bool          // digest.enabled: keep and log the tree's digest
 	DigestEnforced        bool          // digest.enforce: a member whose digest differs does not serve
+	RepairEnabled         bool          // repair.enabled: rewrite data files that were deleted or replaced
 	SnapRetainCount       int           // snapshots that retention keeps; at least 3
 	History               time.Duration // retention keeps the files this long
 	PurgeInterval         time.Duration // retention runs this often; 0 is off

@@ -161,7 +161,10 @@ func standaloneTable() []section {
 			{key: "digest.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
 				doc: "Keep a digest of the tree, write it with transactions and snapshots, and compare on recovery."},
 			{key: "digest.enforce", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnforced },
-				doc: "paddock only. A member with a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) stops serving and resyncs. A server also refuses to start if the digests show a [missing log](../protocol/recovery.md#damaged-logs). With `false` both are only logged."},
+				doc: "paddock only. A member with a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) stops serving and resyncs. A server also refuses to start if the digests show a [missing log](../protocol/recovery.md#damaged-logs), or copied files mixed with a [repair](../data/storage.md#automatic-repair). With `false` these are only logged."},
+			{key: "repair.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.RepairEnabled },
+				doc: "paddock only. [Rewrite data files](../data/storage.md#automatic-repair) that are deleted or " +
+					"replaced while the server runs. With `false` the server only warns once."},
 			{key: "autopurge.snapRetainCount", kind: number, spell: fileOnly, def: "3", lo: 3, raise: true, bind: func(c *Config) any { return &c.SnapRetainCount },
 				doc: "Snapshots to keep, with the logs they need. If it is set, `autopurge.history` is 0 unless that is set too."},
 			{key: "autopurge.history", kind: hours, def: "24", bind: func(c *Config) any { return &c.History },

@@ -47,6 +47,9 @@ func (s *Server) load(disk vfs.FS) (start datadir.Decision, err error) {
 	if err := s.Recovered.CheckMissingLog(); err != nil && s.cfg.DigestEnforced {
 		return start, err
 	}
+	if err := s.store.CheckMixedFiles(s.Recovered); err != nil && s.cfg.DigestEnforced {
+		return start, err
+	}
 	// The store has read the files, and has used up the file initialize. The decision must agree with what it has found.
 	facts.Empty = s.Recovered.Empty
 	facts.Initialize = !s.Recovered.Untrusted

@@ -32,7 +32,7 @@ func storageOptions(cfg *config.Config, log *slog.Logger, fs vfs.FS) storage.Opt
 		PreAlloc: cfg.PreAllocSize, SnapCount: cfg.SnapCount, SnapSizeLimit: cfg.SnapSizeLimit, TxnLogSizeLimit: cfg.TxnLogSizeLimit, SnapRetain: cfg.SnapRetainCount, History: cfg.History,
 		ForceSync: cfg.ForceSync, FsyncWarning: cfg.FsyncWarning, Compression: cfg.SnapshotCompression,
 		MaxBuffer: int(cfg.JuteMaxBuffer + cfg.JuteMaxBufferExtra), TrustEmpty: cfg.SnapshotTrustEmpty,
-		AutocreateDir: cfg.DatadirAutocreate, AutocreateDB: cfg.DBAutocreate,
+		AutocreateDir: cfg.DatadirAutocreate, AutocreateDB: cfg.DBAutocreate, NoRepair: !cfg.RepairEnabled,
 		WriteDigest: cfg.DigestEnabled, WriteLastZxid: cfg.SerializeLastZxid,
 	}
 }

@@ -37,6 +37,9 @@ func TestRepairOfAStandaloneServer(t *testing.T) {
 		wiped    bool
 	}{
 		"a log is deleted just before a stop": {accident: "rm $d/version-2/log.*"},
+		"a cleanup just before a stop":        {accident: "rm $d/version-2/snapshot.*"},
+		"version-2 is renamed for a while":    {accident: "mv $d/version-2 old", later: "test ! -e $d/version-2; mv old $d/version-2"},
+		"version-2 is renamed, then deleted":  {accident: "mv $d/version-2 old", later: "rm -r old"},
 		"a wipe just before a stop":           {accident: "rm -r $d/version-2", wiped: true},
 		"dataDir is missing for a while":      {accident: "mv $d old", later: "test ! -e $d; cp -a old new; ln -s new $d"},
 		"the copied log ends inside an entry": {accident: switchToCopy + "head -c 110 old/version-2/log.1 >$d/version-2/log.1", later: ":"},

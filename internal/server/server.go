@@ -229,12 +229,19 @@ func (s *Server) start(opt Options) (err error) {
 	}
 	s.serveClients(opt.CloseTimeout)
 	s.postNote()
-	s.snapshotter.EnableRepair(replica.RepairOptions{Guard: s.dirGuard, InDoubt: s.treeInDoubt, Reclaim: s.reclaimDirs})
+	s.snapshotter.EnableRepair(replica.RepairOptions{
+		Guard: s.dirGuard, WarnOnly: !cfg.RepairEnabled, InDoubt: s.treeInDoubt, Reclaim: s.reclaimDirs,
+	})
 	return nil
 }
 
+// treeInDoubt reports whether a repair might save the wrong data. That includes a member that refuses to
+// join, since the usual fix for that is to wipe it.
 func (s *Server) treeInDoubt() bool {
-	return s.failure() != nil || (s.driver != nil && s.driver.InDoubt())
+	if s.failure() != nil {
+		return true
+	}
+	return s.driver != nil && (s.driver.InDoubt() || s.driver.LineageStatus().Outside != "")
 }
 
 // startSingle begins to serve without an ensemble.

@@ -74,6 +74,8 @@ const (
 	hintResync = "a member of an ensemble can instead be wiped if other members have the data"
 	hintLength = "nothing was changed; if jute.maxbuffer was larger when this was written, set it back, else restore this file from a backup"
 	hintGap    = "nothing was changed; put the missing log or snapshot files back, or restore the directory from a backup"
+	hintCopied = "if files were copied into the running server, stop it, move its version-2 directories away " +
+		"and copy the files again"
 
 	// A copy of only the newest snapshot and log is a common backup, and the log before it often has a
 	// transaction that the snapshot lacks. So the operator may have no other backup to restore.

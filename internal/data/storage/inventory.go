@@ -109,8 +109,31 @@ func (s *Store) CheckOwnFiles() error {
 			return err
 		}
 		if n := len(files); n > 0 && !s.files.knows(kind.prefix, files[n-1]) {
-			return fmt.Errorf("this server did not write %s: restart it to load that data, or move that data away to keep the current data", files[n-1].Path)
+			return foreignFileError(files[n-1])
 		}
 	}
+	// Names are not enough, because every new server has snapshot.0 and log.1.
+	logs, _, _ := s.logs() // listed without an error above, unless the directory is missing
+	if n := len(logs); n > 0 && s.hasUnknownTxns(logs[n-1]) {
+		return foreignFileError(logs[n-1])
+	}
 	return nil
+}
+
+// hasUnknownTxns reports whether a log has a later zxid than this server has appended. It judges a damaged
+// log by its readable part.
+func (s *Store) hasUnknownTxns(log File) bool {
+	found := errors.New("found an unknown transaction")
+	_, err := readLog(s.fs, log.Path, AnyLength, s.index.before(log.Path, Latest), wholeFile, func(e Entry) error {
+		if e.Zxid > s.txns.lastAppended() {
+			return found
+		}
+		return nil
+	})
+	return errors.Is(err, found)
+}
+
+func foreignFileError(f File) error {
+	return fmt.Errorf("this server did not write %s: restart it to load that data, "+
+		"or move that data away to keep the current data", f.Path)
 }

@@ -168,6 +168,13 @@ func (l *Log) beginAppend(last proto.Zxid) (roll bool) {
 	return roll
 }
 
+// lastAppended returns the last zxid passed to Append. Any goroutine may call it.
+func (l *Log) lastAppended() proto.Zxid {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.appending
+}
+
 // Sync makes all appended entries durable, unless ForceSync is off.
 func (l *Log) Sync() error {
 	if l.err != nil || l.dirtySince.IsZero() {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"sync"
 
@@ -51,7 +52,7 @@ func (l *Log) create(first proto.Zxid) error {
 		return err
 	}
 	s.index.forget(path)
-	h, err := vfs.Create(s.fs, path)
+	h, err := s.fs.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return fmt.Errorf("storage: %w", withFree(s.fs, s.logDir, err))
 	}
@@ -104,13 +105,21 @@ func (s *Store) endFile(f *logFile) {
 	f.ended.Do(func() {
 		f.pad.stop()
 		size, err := f.Size()
-		if err == nil && size > f.end {
+		if err == nil && size > f.end && f.endsInPadding() {
 			err = f.Truncate(f.end)
 		}
 		if err = cmp.Or(err, f.Close()); err != nil {
 			s.log.Warn("could not truncate the padding of a finished log", "file", f.path, "error", err)
 		}
 	})
+}
+
+// endsInPadding reports whether zeros follow the last entry. They do not if an operator has copied a longer log
+// over the open file, and that copy must stay whole.
+func (f *logFile) endsInPadding() bool {
+	var next [pageSize]byte
+	n, _ := f.ReadAt(next[:], f.end)
+	return allZero(next[:n])
 }
 
 // closeFiles ends the current file, if any, and waits until all files are closed.

@@ -4,6 +4,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -19,10 +20,20 @@ type RepairStatus struct {
 	Count          int64 `json:"count,omitempty"`           // completed repairs
 	Failures       int   `json:"failures,omitempty"`        // consecutive failed attempts
 	PreviousExists bool  `json:"previous_exists,omitempty"` // the last directory switch left files behind
+
+	Err error `json:"-"` // of the last attempt
 }
 
 // AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.
 const AdviceSwitched = "The previous directory is now stale. To return to it, switch back while the server is running, or stop the server and copy the current data into it"
+
+// IsWiped reports whether neither a snapshot nor a log is left. Logs without a snapshot are not a wipe,
+// because a server cannot start from them.
+func (s *Store) IsWiped() bool {
+	_, snapshot, _ := s.LastSnapshot()
+	logs, _, _ := s.logs()
+	return snapshot == "" && len(logs) == 0
+}
 
 // RecreateDirs creates any missing version-2 directory, and reports whether it did. It never creates dataDir
 // or dataLogDir, because an operator may be about to put a symlink there.
@@ -100,6 +111,21 @@ func (s *Store) trimCopiedLog(abandoned proto.Zxid) error {
 		return s.truncateFile(last.Path, end.Offset)
 	}
 	return err
+}
+
+// CheckMixedFiles returns an error if recovery loaded a repair's snapshot, and the digests differ from the first
+// transaction after it. That happens if an operator empties a running server and then copies other files in.
+func (s *Store) CheckMixedFiles(r Recovered) error {
+	repaired := datadir.RepairedAt(s.fs, s.snapDir)
+	loadedRepair := repaired != 0 && r.SnapshotZxid == repaired
+	firstTxnDiffers := r.FirstMismatch > repaired && r.BeforeMismatch == 0
+	if !loadedRepair || !firstTxnDiffers {
+		return nil
+	}
+	return &GapError{
+		What: fmt.Sprintf("the transaction logs do not continue %s, which the automatic repair wrote", r.Snapshot),
+		Hint: hintCopied + "; " + hintResync + "; to start with inconsistent data, set digest.enforce=false",
+	}
 }
 
 // sinceRepair drops the snapshots from before the last repair. The logs that follow those may have a gap,

@@ -88,7 +88,7 @@ func (c *replayCheck) order(path string, e Entry) error {
 		return nil
 	case e.Zxid <= last:
 		what := fmt.Sprintf("transaction %s follows %s: zxids must rise", e.Zxid, last)
-		return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintGap}
+		return &GapError{File: path, Offset: e.Offset, What: what, Hint: hintGap + "; " + hintCopied}
 	case c.store.acceptLoss != nil:
 		c.store.acceptLoss(last+1, e.Zxid-1)
 		return nil

@@ -31,7 +31,7 @@ func (s *Store) newSpaceRetry() spaceRetry { return spaceRetry{store: s, seen: s
 // an election or a new log does not stop the server before it can repair its files.
 func (r *spaceRetry) shouldRetry(err error) bool {
 	r.purgeErr = nil
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) && !r.store.opt.NoRepair {
 		created, _ := r.store.RecreateDirs() // the caller reports err
 		return created
 	}

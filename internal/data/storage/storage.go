@@ -57,6 +57,7 @@ type Options struct {
 
 	TrustEmpty    bool // logs without a snapshot are replayed from nothing
 	AutocreateDir bool // version-2 is created where missing
+	NoRepair      bool // a failed write does not recreate a version-2 that was deleted after Open
 	AutocreateDB  bool // a directory without snapshot and log is an empty database
 	WriteDigest   bool // snapshots end with the tree's digest
 	WriteLastZxid bool // and with the last zxid (3.9), if they have a digest

@@ -93,13 +93,26 @@ func (a *Admin) lineage() answer {
 	if rival := h.LineageStatus.Rival; rival != "" {
 		text += "Second ensemble: " + rival + ". " + zab.RivalRemedy + "\n"
 	}
-	if kinds := a.src.Pipeline.MemoryStatus().Refusing; len(kinds) > 0 {
-		text += "Warning: memory.dataLimit is reached, so it rejects requests that need more memory for " + strings.Join(kinds, ", ") + "\n"
+	if warnings := a.warnings(); len(warnings) > 0 {
+		text += "Warning: " + strings.Join(warnings, "; ") + "\n"
 	}
 	if url := a.adminURL.Load(); url != nil && a.local {
 		text += "Admin: " + *url + "\n"
 	}
 	return word(text)
+}
+
+// warnings returns the failures that do not affect readiness. None contains a newline.
+func (a *Admin) warnings() (list []string) {
+	if kinds := a.src.Pipeline.MemoryStatus().Refusing; len(kinds) > 0 {
+		list = append(list, "memory.dataLimit is reached, so it rejects requests that need more memory for "+
+			strings.Join(kinds, ", "))
+	}
+	if err := a.src.Repairs().Err; err != nil {
+		reason := strings.ReplaceAll(err.Error(), "\n", ", ")
+		list = append(list, "it cannot repair its data files, so a restart can lose writes: "+reason)
+	}
+	return list
 }
 
 func jsonLine(v any) word {

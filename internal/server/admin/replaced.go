@@ -20,6 +20,8 @@ func (a *Admin) historyMetrics() []Metric {
 		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "seconds of history [retained](../data/storage.md#retention)").onlyIf(!r.From.IsZero()),
 		gauge("paddock_history_cut", oneIf(r.Cut), "1 if there is too little disk space for `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),
 		counter("paddock_data_repairs_total", a.src.Repairs().Count, "[repairs](../data/storage.md#automatic-repair) of deleted or replaced data files").alertIf("it rises unexpectedly"),
+		gauge("paddock_data_repair_failing", oneIf(a.src.Repairs().Err != nil),
+			"1 if the last repair failed, so a restart can lose writes").alertIf("it stays 1"),
 	}
 }
 

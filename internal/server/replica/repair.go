@@ -16,6 +16,8 @@ import (
 // (docs/internals/decisions/0027-a-server-repairs-its-files.md).
 type RepairOptions struct {
 	Guard *vfs.DirGuard
+	// WarnOnly logs the first change to the files, and repairs nothing.
+	WarnOnly bool
 	// InDoubt reports whether the tree may be wrong. A snapshot would make that permanent.
 	InDoubt func() bool
 	// Reclaim restores the files that the store does not own, such as the directory lock.
@@ -25,11 +27,14 @@ type RepairOptions struct {
 const (
 	defaultCheckInterval = 5 * time.Second
 	failedRepairPause    = time.Minute
+
+	filesChanged = "data files were deleted or replaced while the server was running. " +
+		"Stop a server before you reset it or restore it from files"
 )
 
 var (
 	errInDoubt   = errors.New("the data in memory may be incomplete or incorrect")
-	errWiped     = errors.New("the server is stopping and has no snapshot, which counts as a deliberate wipe")
+	errWiped     = errors.New("the server is stopping and has no snapshot or log, which counts as a deliberate wipe")
 	errUnapplied = errors.New("waiting for logged transactions to be committed")
 )
 
@@ -57,14 +62,19 @@ func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 		return soon
 	}
 	defer s.busy.Unlock()
+	if opt.WarnOnly {
+		s.warnOfFirstChange(opt.Guard)
+		return s.opt.CheckInterval
+	}
 	if !s.detectChanges(opt.Guard) {
 		return s.opt.CheckInterval
 	}
 	if r.Failures == 0 {
-		s.opt.Logger.Warn("data files were deleted or replaced while the server was running", "path", r.changed)
+		s.opt.Logger.Warn(filesChanged, "path", r.changed)
 	}
 	defer func() { s.repairStatus.Store(new(r.RepairStatus)) }()
 	triedSnapshot, err := s.repair(opt, closing)
+	r.Err = err
 	if err == nil {
 		s.opt.Logger.Info("data files repaired")
 		r.Count++
@@ -81,6 +91,20 @@ func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 		return failedRepairPause
 	}
 	return soon
+}
+
+// warnOfFirstChange is the check of a server that does not repair its files.
+func (s *Snapshotter) warnOfFirstChange(guard *vfs.DirGuard) {
+	if guard.Check() != nil || s.foreign || s.repairs.changed != "" { // Check stops the server after a late mount
+		return
+	}
+	switched, _ := guard.Repin()
+	missing := s.store.MissingFile()
+	s.repairs.changed = cmp.Or(switched, missing)
+	if s.repairs.changed != "" {
+		s.opt.Logger.Warn(filesChanged+". With repair.enabled=false, a restart can lose writes",
+			"path", s.repairs.changed)
+	}
 }
 
 // detectChanges reports whether a file or directory has changed since the last repair.
@@ -111,7 +135,7 @@ func (s *Snapshotter) repair(opt *RepairOptions, closing bool) (triedSnapshot bo
 	if opt.InDoubt() {
 		return false, errInDoubt
 	}
-	if _, newest, _ := s.store.LastSnapshot(); closing && newest == "" {
+	if closing && s.store.IsWiped() {
 		return false, errWiped
 	}
 	if err := s.store.CheckOwnFiles(); err != nil {

@@ -5,9 +5,12 @@ package vfs
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime"
+	"sync"
 	"sync/atomic"
 )
 
@@ -30,6 +33,9 @@ type pinnedDir struct {
 	path    string
 	handle  atomic.Pointer[os.File] // Repin replaces it
 	initial fs.FileInfo
+
+	mu     sync.Mutex  // also guards the read offset of handle
+	parent fs.FileInfo // of path, when handle was opened; nil if unknown
 }
 
 // Pin starts guarding dirs. The first Check that fails calls onReplaced, which must not block.
@@ -52,7 +58,7 @@ func (g *DirGuard) Pin(onReplaced func(error), dirs ...string) error {
 			return err
 		}
 		pinned := &pinnedDir{path: dir, initial: info}
-		pinned.handle.Store(handle)
+		pinned.swap(handle)
 		g.dirs = append(g.dirs, pinned)
 	}
 	return nil
@@ -100,13 +106,37 @@ func (g *DirGuard) Repin() (switched string, previousExists bool) {
 			handle.Close()
 			continue
 		}
-		previous := dir.handle.Swap(handle)
-		names, _ := previous.Readdirnames(1) // fails if the directory was deleted
+		previous := dir.swap(handle)
+		previousExists = previousExists || hasFiles(previous)
 		previous.Close()
 		switched = dir.path
-		previousExists = previousExists || len(names) > 0
 	}
 	return switched, previousExists
+}
+
+func (d *pinnedDir) swap(handle *os.File) (previous *os.File) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.parent, _ = os.Stat(filepath.Dir(d.path))
+	return d.handle.Swap(handle)
+}
+
+// wasRenamed reports whether the directory has left its path with its files. A mount also hides the
+// directory and keeps the files, but it replaces the parent.
+func (d *pinnedDir) wasRenamed() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, err := os.Stat(d.path); err == nil {
+		return false
+	}
+	parent, err := os.Stat(filepath.Dir(d.path))
+	return err == nil && os.SameFile(d.parent, parent) && hasFiles(d.handle.Load())
+}
+
+func hasFiles(dir *os.File) bool {
+	dir.Seek(0, io.SeekStart)
+	names, _ := dir.Readdirnames(1) // fails if the directory was deleted
+	return len(names) > 0
 }
 
 func (d *pinnedDir) replacedByOlder() bool {
@@ -163,9 +193,16 @@ func (f guardedFS) Remove(name string) error {
 	return f.FS.Remove(name)
 }
 
+// MkdirAll does not recreate a pinned directory that was renamed. The open log has moved with it, and the
+// operator expects later writes there.
 func (f guardedFS) MkdirAll(name string, perm fs.FileMode) error {
 	if err := f.guard.Check(); err != nil {
 		return err
+	}
+	for _, dir := range f.guard.dirs {
+		if dir.path == name && dir.wasRenamed() {
+			return fmt.Errorf("%s was renamed: move it back, or configure its new location and restart", name)
+		}
 	}
 	return f.FS.MkdirAll(name, perm)
 }

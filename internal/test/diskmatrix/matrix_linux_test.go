@@ -38,12 +38,16 @@ type accident struct {
 	prepare string // runs before the accident, while clients write
 	running string // the accident itself
 	revert  string // runs after the repair
+	last    string // runs immediately before the final, clean stop
 	stopped string // runs during the final restart
+
+	moves string // the setting that is changed to the directory "new" after running
 
 	logDir   bool // dataLogDir is separate
 	restarts int  // additional ones before the accident; each adds a log
 	together bool // no write is awaited between two members
 	harmless bool // no repair is needed
+	renamed  bool // the server must report that it leaves a renamed version-2 alone
 	refuses  bool // the server does not start after boot
 }
 
@@ -83,6 +87,31 @@ var accidents = map[string]accident{
 	"late log disk over old files": {logDir: true, setup: "copy log disk; " + mountLog, boot: "umount -l log", running: mountLog},
 }
 
+const linkMoved = "ln -s ../moved data/version-2"
+
+// planned has deliberate changes, which look like accidents to the server.
+var planned = map[string]accident{
+	"planned: version-2 renamed, zoo.cfg edited": {renamed: true, moves: "dataDir", running: "mkdir new; mv data/* new"},
+	"planned: dataDir renamed, zoo.cfg edited":   {harmless: true, moves: "dataDir", running: "mv data new"},
+	"planned: files renamed, zoo.cfg edited": {
+		moves: "dataDir", running: "mkdir -p new/version-2; mv data/version-2/* new/version-2; cp data/myid new",
+	},
+	"planned: log directory renamed, zoo.cfg edited": {
+		renamed: true, logDir: true, moves: "dataLogDir", running: "mkdir new; mv log/version-2 new",
+	},
+	"planned: version-2 renamed, linked later": {renamed: true, running: "mv data/version-2 moved", revert: linkMoved},
+	"planned: version-2 renamed, linked at the restart": {
+		renamed: true, running: "mv data/version-2 moved", stopped: linkMoved,
+	},
+	"planned: version-2 copied and linked": {
+		running: "copy data/version-2 copy; mv data/version-2 old; ln -s ../copy data/version-2",
+	},
+	"planned: snapshots deleted, then stopped": {harmless: true, last: "rm data/version-2/snapshot.*"},
+	"planned: old files deleted, then stopped": {
+		harmless: true, restarts: 1, last: "cd data/version-2; rm snapshot.*; ls -t log.* | tail -n +2 | xargs rm",
+	},
+}
+
 // The servers that an accident hits.
 const (
 	standalone = "standalone"
@@ -118,6 +147,11 @@ var accepted = map[row]outcome{
 	{"late log disk over old files", allMembers, restart}:     oldLost,
 	{"late log disk over old files", allMembers, kill}:        oldLost,
 	{"late log disk over old files", allMembers, rolling}:     oldLost,
+
+	{"planned: files renamed, zoo.cfg edited", standalone, restart}: newLost,
+	{"planned: files renamed, zoo.cfg edited", standalone, kill}:    newLost,
+	{"planned: files renamed, zoo.cfg edited", allMembers, restart}: newLost,
+	{"planned: files renamed, zoo.cfg edited", allMembers, kill}:    newLost,
 }
 
 func (r row) run(t *testing.T, command []string, interval time.Duration) {
@@ -137,6 +171,7 @@ func TestSample(t *testing.T) {
 		{"version-2 deleted at once", allMembers, kill},
 		{"symlinks switched at once", allMembers, restart},
 		{"log directory emptied", oneMember, kill},
+		{"planned: log directory renamed, zoo.cfg edited", allMembers, kill},
 	} {
 		r.run(t, servertest.Self(), sampleInterval)
 	}
@@ -151,6 +186,15 @@ func TestMatrix(t *testing.T) {
 		for scope := range endings {
 			for _, ending := range endings[scope] {
 				row{name, scope, ending}.run(t, []string{binary, "server"}, productionInterval)
+			}
+		}
+	}
+	for name, change := range planned {
+		for _, scope := range []string{standalone, allMembers} {
+			for _, ending := range endings[scope] {
+				if change.last == "" || ending != kill {
+					row{name, scope, ending}.run(t, []string{binary, "server"}, productionInterval)
+				}
 			}
 		}
 	}

@@ -3,8 +3,10 @@
 package diskmatrix
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -32,7 +34,7 @@ type trial struct {
 }
 
 func newTrial(t *testing.T, r row, command []string, interval time.Duration) *trial {
-	tr := &trial{accident: accidents[r.accident], t: t, ending: r.ending, interval: interval}
+	tr := &trial{accident: cmp.Or(accidents[r.accident], planned[r.accident]), t: t, ending: r.ending, interval: interval}
 	top := t.TempDir()
 	opt := servertest.Options{Command: command, Settings: map[string]string{"preAllocSize": "64"}}
 	if r.scope == standalone {
@@ -84,6 +86,7 @@ func (tr *trial) play() outcome {
 		tr.hit(tr.running)
 	}
 	if tr.revert != "" {
+		tr.renamed = false // version-2 is back, so the repair must now succeed
 		tr.hit(tr.revert)
 	}
 	tr.write()
@@ -99,6 +102,9 @@ func (tr *trial) hit(script string) {
 	for _, s := range tr.victims {
 		earlier[s.ID] = repairs(s)
 		tr.run(script, s)
+		if tr.moves != "" {
+			tr.editConfig(s)
+		}
 		if !tr.together {
 			tr.write()
 		}
@@ -106,9 +112,28 @@ func (tr *trial) hit(script string) {
 	time.Sleep(tr.interval) // a check must follow the end of the script
 	for _, s := range tr.victims {
 		tr.await("a repair", func() bool {
+			switch {
+			case tr.renamed:
+				return len(s.Log.Lines("version-2 was renamed")) > 0
+			case tr.harmless && tr.moves != "": // the old path stays missing
+				return len(s.Log.Lines("cannot repair")) > 0
+			}
 			done := repairs(s)
 			return (tr.harmless || done > earlier[s.ID]) && done == len(s.Log.Lines(process.RepairWarning))
 		})
+	}
+}
+
+// editConfig makes the next start of a server use the directory "new".
+func (tr *trial) editConfig(s *servertest.Server) {
+	dir := filepath.Join(filepath.Dir(s.DataDir), "new")
+	if tr.moves == "dataDir" {
+		s.DataDir = dir
+	} else {
+		s.Settings[tr.moves] = dir
+	}
+	if err := os.Remove(s.ConfigFile()); err != nil { // a member would keep its file
+		tr.t.Fatal(err)
 	}
 }
 
@@ -140,12 +165,14 @@ func (tr *trial) mountLate() {
 
 func (tr *trial) restart() {
 	if tr.ending != rolling {
+		tr.run(tr.last, tr.victims...)
 		tr.stop(map[string]syscall.Signal{restart: syscall.SIGTERM, kill: syscall.SIGKILL}[tr.ending], tr.servers...)
 		tr.run(tr.stopped, tr.victims...)
 		return
 	}
 	leader := max(0, slices.IndexFunc(tr.servers, func(s *servertest.Server) bool { return s.Mode() == "leader" }))
 	for _, s := range slices.Concat(tr.servers[leader:], tr.servers[:leader]) {
+		tr.run(tr.last, s)
 		tr.stop(syscall.SIGTERM, s)
 		tr.run(tr.stopped, s)
 		tr.supervise(servertest.Patience, tr.serving)
