@@ -38,6 +38,23 @@ func TestMessagesExist(t *testing.T) {
 	}
 }
 
+func TestAutomaticBehaviourQuotesTheProgram(t *testing.T) {
+	all := strings.Join(literals(t), "\n")
+	table := regexp.MustCompile(`(?m)^\| Trigger \|.*(\n\|.*)+`).FindString(read(t, "docs/reference/differences.md"))
+	if table == "" {
+		t.Fatal("the page has no table")
+	}
+	all += read(t, "docs/reference/metrics.md") // generated; the program assembles some names
+	quoted := regexp.MustCompile("`([^`]+)`")
+	for row := range strings.Lines(table) {
+		for _, m := range quoted.FindAllStringSubmatch(strings.Split(row, "|")[3], -1) {
+			if !strings.Contains(all, m[1]) {
+				t.Errorf("the program has no message or metric %q", m[1])
+			}
+		}
+	}
+}
+
 // literals returns the strings of cmd/paddock and of the packages of this module that
 // it imports. Tests and comments do not count.
 func literals(t *testing.T) []string {
