@@ -39,6 +39,10 @@ func TestLeaderServesNobody(t *testing.T) {
 		if got := c.ask(lead, "srvr"); got != "This ZooKeeper instance is not currently serving requests\n" {
 			t.Errorf("srvr: %q", got)
 		}
+		a := c.Server(lead).Local().Admin()
+		if got := fmt.Sprint(a.Command("monitor", nil, nil)); !strings.Contains(got, "server_state leader") {
+			t.Errorf("the admin server's monitor is %s, want the state leader", got)
+		}
 
 		cl := c.connect()
 		paths := c.fill(cl, "before", 5)

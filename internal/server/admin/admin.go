@@ -80,9 +80,10 @@ type Source struct {
 
 // Admin answers commands. Use New.
 type Admin struct {
-	src     Source
-	version string // the line that srvr, stat, mntr and envi show
-	local   bool   // the asker is on this host
+	src          Source
+	version      string // the line that srvr, stat, mntr and envi show
+	local        bool   // the asker is on this host
+	onClientPort bool   // the request is a four-letter word
 	*state
 }
 

@@ -22,24 +22,24 @@ func (a *Admin) health() ensemble.Health {
 	return a.src.Ensemble()
 }
 
-// frozen returns an Admin that sees a fixed state of the ensemble, so that one answer is
+// frozen returns a copy that sees a fixed state of the ensemble, so that one answer is
 // consistent.
 func (a *Admin) frozen() *Admin {
-	if a.src.Ensemble == nil {
-		return a
-	}
 	now := *a
-	now.src.Ensemble = sync.OnceValue(a.src.Ensemble) // on demand, because it waits for the tree
+	if a.src.Ensemble != nil {
+		now.src.Ensemble = sync.OnceValue(a.src.Ensemble) // on demand, because it waits for the tree
+	}
 	return &now
 }
 
-// mode returns the mode that clients see, or "" while the server is not serving.
+// mode returns the server's mode, or "" while it is not serving. As in Apache ZooKeeper,
+// leaderServes=no hides a leader only on the client port.
 func (a *Admin) mode() string {
 	if a.src.Ensemble == nil {
 		return "standalone"
 	}
 	switch h := a.src.Ensemble(); {
-	case h.Serving && h.Mode == "leader" && !a.src.Config.LeaderServes:
+	case h.Serving && h.Mode == "leader" && !a.src.Config.LeaderServes && a.onClientPort:
 		return ""
 	case h.Serving:
 		return h.Mode

@@ -10,7 +10,7 @@ import (
 	"paddock/internal/server/ensemble"
 )
 
-// Serving reports whether the server answers clients, if only their reads.
+// Serving reports whether the server is in service, even if only for reads. See mode for leaderServes=no.
 func (a *Admin) Serving() bool { return a.mode() != "" }
 
 var errFailed = errors.New("the server has failed")

@@ -28,6 +28,7 @@ func (a *Admin) FourLetter(request string) []byte {
 	a.words.Add(1)
 	defer a.answers.Add(1)
 	a = a.frozen()
+	a.onClientPort = true
 	switch {
 	case cmd.run == nil:
 		return nil

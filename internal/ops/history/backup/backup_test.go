@@ -79,6 +79,7 @@ func TestOnlyCommitted(t *testing.T) {
 		{"leader", "Zxid: 0x10000000f\nMode: leader\n", ""},
 		{"read-only", "Zxid: 0x100000011\nMode: read-only\n", "read-only"},
 		{"no leader", "This ZooKeeper instance is not currently serving requests\n", "--uncommitted"},
+		{"leaderServes=no", "This ZooKeeper instance is not currently serving requests\n", "back up another member"},
 		{"another member in a new epoch", "Zxid: 0x200000000\nMode: leader\n", "another server"},
 		{"another member that is ahead", "Zxid: 0x100000020\nMode: leader\n", "another server"},
 	} {

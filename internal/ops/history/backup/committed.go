@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -48,6 +49,9 @@ func (r *run) ask(dir string) (reach, error) {
 		err = errors.New("the server is read-only")
 	}
 	switch {
+	case errors.Is(err, words.ErrNotServing) && member:
+		return reach{}, fmt.Errorf("%w: back up another member (a leader with leaderServes=no never serves clients). "+
+			"If the ensemble is down, --uncommitted copies the whole log", err)
 	case err != nil && member:
 		return reach{}, fmt.Errorf("only a member that serves knows which of its transactions are committed: %w "+
 			"(if the ensemble is down, --uncommitted copies the whole log)", err)
@@ -73,7 +77,8 @@ func (r *run) ask(dir string) (reach, error) {
 }
 
 func notLogged(z proto.Zxid) error {
-	return fmt.Errorf("%w, %s: are they those of another server, or of an observer with syncEnabled=false? "+
+	return fmt.Errorf("%w, %s: are they those of another server? "+
+		"If this is an observer with syncEnabled=false, back up a voter. "+
 		"If the logs are elsewhere, write DATADIR,DATALOGDIR. If a log was removed, the admin server's snapshot saves the data", errNotLogged, z)
 }
 
