@@ -138,6 +138,9 @@ func (w Writer) create(txn *proto.Txn, path string, data []byte, acl []proto.ACL
 	id := t.acls.take(acl)
 	t.bumpParent(parent, cversion, txn.Zxid)
 	r = t.putChild(parent, path, name, data, t.sum(f, path, data), id, &st)
+	if _, isTTL := proto.OwnerTTL(owner); isTTL {
+		t.TTLCreated.Add(1)
+	}
 	t.quotaCreated(r, path, up, name, data)
 	if w.to != nil {
 		w.to.Created(path, t.acls.lists[id].list, t.aclOf(parent))
@@ -171,6 +174,9 @@ func (w Writer) remove(z proto.Zxid, path string, f Found) {
 	}
 	acl := t.aclOf(r)
 	dataLen := max(0, t.nodes.node(r).dataLen)
+	if _, isTTL := proto.OwnerTTL(t.nodes.node(r).owner); isTTL {
+		t.TTLDeleted.Add(1)
+	}
 	t.remove(r, len(path))
 	t.quotaRemoved(path, up, name, int64(dataLen))
 	if w.to != nil {

@@ -68,6 +68,8 @@ type Tree struct {
 
 	heldZnodes, heldACLs atomic.Int64 // see Held
 	mayShrink            atomic.Bool  // see Trim
+
+	TTLCreated, TTLDeleted atomic.Int64 // TTL znodes that transactions have created and deleted
 }
 
 // New returns a tree with the four znodes that every server starts with.

@@ -111,6 +111,9 @@ func (c *Client) count(v *viewer, q *call, bytes int) {
 // send queues the reply to a call.
 func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
 	c.count(nil, q, reply.HeaderLen+len(record))
+	if code == proto.OK { // Apache counts neither failed writes nor rejected requests
+		c.countOp(q.op)
+	}
 	if q.row.kind != kindWrite || q.refusal != proto.OK { // the applier logs a write when it has sent the reply
 		c.logSlowRead(q, ending{code, reply.HeaderLen + len(record)}, now, now)
 	}
@@ -169,6 +172,7 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 	c.out.End(out, &h)
 	size := reply.HeaderLen + len(out) - len(start)
 	c.count(v, q, size)
+	c.countOp(q.op)
 	c.logSlowRead(q, ending{code, size}, v.opened, v.opened)
 }
 
@@ -193,6 +197,7 @@ func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
 		latencies.Took(h.Sent - h.Received)
 		frameLen := reply.FrameLen(frame, shared)
 		c.count(nil, &q, frameLen)
+		c.countOp(q.op)
 		c.logSlowRead(&q, ending{code, frameLen}, began, h.Sent)
 		c.out.FillShared(slot, frame, shared, &h)
 	}

@@ -120,6 +120,7 @@ func (b *batch) stream(q *call) {
 	h.Sent = c.srv.now()
 	b.latencies.Took(h.Sent - h.Received)
 	c.count(nil, q, reply.HeaderLen+size)
+	c.countOp(q.op)
 	c.logSlowRead(q, ending{code, reply.HeaderLen + size}, b.began, h.Sent)
 	c.out.FillLast(b.slot, last, h, reply.HeaderLen+size)
 }

@@ -16,6 +16,8 @@ type clientTable struct {
 	mu      sync.Mutex // taken last, so the answer to a leader's ping never waits for a request
 	set     map[*Client]struct{}
 	retired ConnStats // sums over the connections that are closed
+
+	retiredOps [len(OpCounters)]int64
 }
 
 func (t *clientTable) add(c *Client) {
@@ -30,6 +32,9 @@ func (t *clientTable) retire(c *Client) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.set, c)
+	for i := range t.retiredOps {
+		t.retiredOps[i] += c.stats.ops[i].Swap(0)
+	}
 	if !c.stats.retired && !c.SentWord() {
 		c.stats.retired = true
 		t.retired.Add(&last)

@@ -176,6 +176,9 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	}
 	c.session, c.hello.Passwd = s, nil
 	c.greeted = p.now()
+	if c.hello.SessionID != s.ID() {
+		c.countOp(proto.OpCreateSession)
+	}
 	s.Adrift.Store(false)
 	p.sessions.SetHost(s, c.PeerIP)
 	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)

@@ -26,6 +26,8 @@ type clientStats struct {
 	receivedBefore atomic.Int64 // received at the last ResetStats
 	word           atomic.Bool  // it sent a four-letter word
 	retired        bool         // it is part of clientTable.retired; guarded by clientTable.mu
+
+	ops [len(OpCounters)]atomic.Int64
 }
 
 // Stats returns the statistics of the connection.

@@ -33,8 +33,9 @@ type Metric struct {
 	Bounds    []int64   // of a histogram
 
 	alert    string
-	absent   bool // it does not apply to the server now
-	fraction bool // its value is not an integer
+	mntrName string // if it differs from Name
+	absent   bool   // it does not apply to the server now
+	fraction bool   // its value is not an integer
 }
 
 // Sample is the value of a Metric for one value of its label.
@@ -53,6 +54,13 @@ func gauge[T integer](name string, v T, help string) Metric {
 }
 
 func counter(name string, v int64, help string) Metric { return gauge(name, v, help).as(Counter) }
+
+// totalCounter returns a counter that is new in Apache 3.10, which appends _total only for Prometheus.
+func totalCounter(name string, v int64, help string) Metric {
+	m := counter(name+"_total", v, help)
+	m.mntrName = name
+	return m
+}
 
 func fraction(name string, v float64, help string) Metric {
 	return Metric{Name: name, Help: help, Kind: Gauge, Samples: []Sample{{Value: v}}, fraction: true}

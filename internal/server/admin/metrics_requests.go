@@ -2,6 +2,8 @@
 
 package admin
 
+import "paddock/internal/request/pipeline"
+
 func (a *Admin) clientMetrics() []Metric {
 	p := a.src.Pipeline
 	m, n := &a.meters().Clients, p.Counts()
@@ -40,6 +42,20 @@ func (a *Admin) clientMetrics() []Metric {
 		counter("stale_requests_dropped", m.StaleRequests.Load(), "stale requests dropped, which all are"),
 		counter("stale_replies", m.StaleReplies.Load(), "writes applied after their connection had closed"),
 	}
+}
+
+func (a *Admin) operationMetrics() (rows []Metric) {
+	p := a.src.Pipeline
+	var total int64
+	for i, n := range p.OpCounts() {
+		name := pipeline.OpCounters[i].Name
+		rows = append(rows, totalCounter("op_count_"+name, n, name+" requests"))
+		total += n
+	}
+	return append(rows,
+		counter("op_count_total", total, "requests from this server's clients, except failed writes other than multi"),
+		totalCounter("ttl_node_created_count", p.Tree().TTLCreated.Load(), "TTL znodes created through any server"),
+		totalCounter("ttl_node_deleted_count", p.Tree().TTLDeleted.Load(), "TTL znodes deleted or expired"))
 }
 
 func (a *Admin) readMetrics() []Metric {

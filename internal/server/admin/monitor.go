@@ -3,6 +3,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -21,6 +22,7 @@ var metricTable = []metricSection{
 	{"Memory for data", (*Admin).memoryMetrics},
 	{"Connections and sessions", (*Admin).clientMetrics},
 	{"TLS", (*Admin).tlsMetrics},
+	{"Operations", (*Admin).operationMetrics},
 	{"Reads", (*Admin).readMetrics},
 	{"Writes", (*Admin).writeMetrics},
 	{"Watches", (*Admin).watchMetrics},
@@ -133,7 +135,7 @@ func (a *Admin) lines(rows []Metric) (out metrics) {
 
 func (m *Metric) keyOf(s *Sample) string {
 	if m.Label == "" {
-		return m.Name
+		return cmp.Or(m.mntrName, m.Name)
 	}
 	return s.Key + "_" + m.Name
 }

@@ -196,6 +196,28 @@ func TestEnsemble(t *testing.T) {
 	})
 }
 
+// As recorded from Apache ZooKeeper 3.10.0, only the client's server counts a request, and every server a TTL znode.
+func TestOperationsByMember(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		servers, id := startEnsemble(t, keys{"extendedTypesEnabled": "true", "znode.container.checkIntervalMs": "100"})
+		must(connect(t, servers.Server(id["follower"])).Multi(t.Context(),
+			zk.CreateTTLOp("/stays", nil, zk.OpenACL, 0, time.Hour),
+			zk.CreateTTLOp("/expires", nil, zk.OpenACL, 0, time.Millisecond),
+			zk.CreateTTLOp("/deleted", nil, zk.OpenACL, 0, time.Hour),
+			zk.CreateContainerOp("/container", nil, zk.OpenACL),
+			zk.DeleteOp("/deleted", -1), zk.DeleteOp("/container", -1)))
+		for role, want := range map[string]series{
+			"leader":   {"op_count_total": 0},
+			"observer": {"op_count_total": 0},
+			"follower": {"op_count_create_session_total": 2, "op_count_create_total": 1, "op_count_sync_total": 1,
+				"op_count_multi_total": 1, "op_count_delete_total": 0},
+		} {
+			want["ttl_node_created_count_total"], want["ttl_node_deleted_count_total"] = 3, 2
+			await(t, export(t, servers.Server(id[role])), want, "")
+		}
+	})
+}
+
 func TestObserverMaster(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		port := fmt.Sprint(testnet.Of(t).Port())
