@@ -32,11 +32,11 @@ func handshake(conn net.Conn, req *proto.ConnectRequest) (*proto.ConnectResponse
 	}
 	body, err := readFrame(conn, maxConnectResponse)
 	if closedByServer(err) {
-		text := "the server closed the connection instead of opening a session"
+		causes := "it may not be serving, or may have too many connections"
 		if _, secure := conn.(*tls.Conn); !secure {
-			text += " (it may not be serving, or may require TLS)"
+			causes += ", or may require TLS"
 		}
-		return nil, errors.New(text)
+		return nil, errors.New("the server closed the connection instead of opening a session (" + causes + ")")
 	}
 	if err != nil {
 		return nil, err

@@ -201,7 +201,7 @@ func (a Admin) do(req *http.Request, command string, answer any) error {
 	case foreign && res.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%s, but not from an admin server, or its admin.allowedHosts lacks this name", res.Status)
 	case foreign:
-		return fmt.Errorf("%s, but not from an admin server", res.Status)
+		return fmt.Errorf("%s, but not from an admin server; if admin.commandURL is set, give the full URL", res.Status)
 	case strings.HasPrefix(head.Error, "Unknown command"):
 		return ErrNotPaddock
 	case res.StatusCode != http.StatusOK || head.Error != "":

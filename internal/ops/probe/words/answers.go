@@ -4,6 +4,7 @@ package words
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"strconv"
@@ -45,7 +46,12 @@ type Srvr struct {
 // Srvr fails with ErrNotServer if the port answers, but not as a server does.
 func (c Client) Srvr(ctx context.Context, addr string) (Srvr, error) {
 	text, err := c.Ask(ctx, addr, "srvr")
-	if err != nil && err != ErrNoAnswer {
+	switch {
+	case HungUp(err) && c.TLS == nil: // timing decides whether a close is seen as a reset
+		return Srvr{}, ErrNotServer
+	case HungUp(err):
+		return Srvr{}, fmt.Errorf("%w: this is not a TLS port, or it has too many connections", err)
+	case err != nil && err != ErrNoAnswer:
 		return Srvr{}, err
 	}
 	f := Pairs(text, "\n", ": ")

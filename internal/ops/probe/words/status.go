@@ -46,13 +46,8 @@ func (c Client) whyNotServing(ctx context.Context, addr string) string {
 // whyDown explains an error from Srvr.
 func (c Client) whyDown(ctx context.Context, addr string, err error) string {
 	_, atLimit := c.AvoidLimit(ctx, addr, err)
-	switch {
-	case atLimit:
+	if atLimit {
 		return AtLimit
-	case HungUp(err) && c.TLS == nil: // timing decides whether a close is seen as a reset
-		return ErrNotServer.Error()
-	case HungUp(err) && err != ErrNotServer:
-		return err.Error() + ": this is not a TLS port, or it has too many connections"
 	}
 	return err.Error()
 }

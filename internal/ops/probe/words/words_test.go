@@ -3,7 +3,9 @@
 package words
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"os"
 	"reflect"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/sys/sock"
 	"paddock/internal/test/wordstest"
 )
 
@@ -37,6 +40,14 @@ func (a answers) client(t *testing.T) Client {
 		}
 		return text
 	})}
+}
+
+func TestSrvrExplainsAReset(t *testing.T) {
+	c := Client{Timeout: time.Minute}
+	c.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, sock.ErrReset }
+	if _, err := c.Srvr(t.Context(), "a:1"); err != ErrNotServer {
+		t.Errorf("got %v, want %v", err, ErrNotServer)
+	}
 }
 
 func TestRefusals(t *testing.T) {
