@@ -30,6 +30,8 @@ func TestReconfigClosesClientPorts(t *testing.T) {
 		{"secureClientPort stays", key, []string{plain, ";$M"}, ";$M;$S", ";$M;$S", ""},
 		{"secureClientPort takes over", key, []string{plain, secure}, secure, secure, ""},
 		{"clientPort stays", key, []string{"", secure}, both, both, "the plaintext port stays open"},
+		{"a bare line beside secureClientPort", key, []string{plain, ""}, both, both, "the plaintext port stays open"},
+		{"a bare line after both ports", "", []string{both, ""}, both, both, "the plaintext port stays open"},
 		{"clientPort moves into the line first", key, []string{"", both, secure}, secure, secure, ""},
 		{"the chart", key + managed, []string{plain, plain, ";$M", plain}, both, both, ""},
 		{"a container's list wins at the start", managed, []string{both, secure}, secure, both, "a restart reopens it"},

@@ -159,6 +159,10 @@ func (s *Server) moveClientPorts(to quorum.Member) bool {
 		s.closePort(&c.secure, &c.plain)
 	case to.Client == nil && to.Secure != nil && c.plain.addr() != nil:
 		s.log.Warn("the membership names only a TLS port, but the plaintext port stays open: remove clientPort and restart", "address", c.plain.addr())
+	case to.Client == nil && c.line.Client != nil && c.plain.addr() != nil && c.secure.addr() != nil:
+		// Closing it would disconnect every plaintext client if the operator only forgot ";2181".
+		s.log.Warn("the server line has no client port, but the plaintext port stays open: "+
+			"for TLS only, remove clientPort and clientPortAddress, and restart", "address", c.plain.addr())
 	}
 	c.line = to
 	plain, secure := s.movePort(&c.plain, to.Client), s.movePort(&c.secure, to.Secure)
