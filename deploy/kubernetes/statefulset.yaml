@@ -62,7 +62,7 @@ spec:
               value: srvr,ruok,mntr
             # DNS may still have the address of the previous pod. Not every cluster enforces the network policy.
             - name: ZOO_CFG_EXTRA
-              value: quorumListenOnAllIPs=true admin.snapshot.enabled=false
+              value: quorumListenOnAllIPs=true admin.snapshot.enabled=false admin.operatorsOnly=true
           ports:
             - {name: client, containerPort: 2181}
             - {name: quorum, containerPort: 2888}

@@ -4,10 +4,10 @@
 
 # Without quick failover, a stall of the machine costs no leader.
 : > variables
-echo 'ZOO_CFG_EXTRA=quickFailover=false syncLimit=10 preAllocSize=0' > steady
+steady='ZOO_CFG_EXTRA: admin.operatorsOnly=true quickFailover=false syncLimit=10 preAllocSize=0'
 {
   echo services:
-  for id in 1 2 3; do echo "  zoo$id: {env_file: [$PWD/store, $PWD/steady, $PWD/variables]}"; done
+  for id in 1 2 3; do echo "  zoo$id: {env_file: [$PWD/store, $PWD/variables], environment: {$steady}}"; done
 } > more.yaml
 
 # docker compose is a program of its own here.
