@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Removes old snapshots and logs: zkCleanup.sh [dataDir] -n COUNT [--dry-run].
+# Removes old snapshots and logs: zkCleanup.sh [[dataLogDir] dataDir] -n COUNT [--dry-run].
 
 # shellcheck source=bin/zkEnv.sh
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh" || exit
@@ -13,16 +13,16 @@ usage() {
 	exit 1
 }
 
-args=() flags=() dir=()
+args=() flags=() dirs=()
 for arg; do
 	if [[ $arg == --dry-run ]]; then flags=("$arg"); else args+=("$arg"); fi
 done
 set -- "${args[@]}"
-if (($# == 3)); then
-	dir=("$1")
+while (($# == 3 || $# == 4)); do
+	dirs+=("$1")
 	shift
-fi
+done
 [[ $# == 2 && $1 == -n ]] || usage
 [[ $2 =~ ^[-+]?[0-9]{1,9}$ ]] || usage "'$2' can not be parsed to integer."
 [ "$2" -ge 3 ] || usage "count should be greater than or equal to 3"
-exec "$PADDOCK" server cleanup "${flags[@]}" -n "$((10#${2#+}))" "$ZOOCFG" "${dir[@]}"
+exec "$PADDOCK" server cleanup "${flags[@]}" -n "$((10#${2#+}))" "$ZOOCFG" "${dirs[@]}"

@@ -163,14 +163,16 @@ func cleanupCommand() *cobra.Command {
 	var keep int
 	var dryRun bool
 	cmd := instanceCommand("cleanup", "remove old snapshots and logs", func(cmd *cobra.Command, in *zkserver.Instance) error {
-		if dir := cmd.Flags().Arg(1); dir != "" {
-			if err := in.CheckDataDir(dir); err != nil {
-				return err
-			}
+		logDir, dataDir := "", cmd.Flags().Arg(1)
+		if cmd.Flags().NArg() == 3 {
+			logDir, dataDir = dataDir, cmd.Flags().Arg(2)
+		}
+		if err := in.CheckOwnDirs(logDir, dataDir); err != nil {
+			return err
 		}
 		return in.Cleanup(keep, dryRun)
 	})
-	cmd.Use, cmd.Args = cmd.Use+" [dataDir] -n COUNT", configFileAnd(1)
+	cmd.Use, cmd.Args = cmd.Use+" [[dataLogDir] dataDir] -n COUNT", configFileAnd(2)
 	cmd.Flags().IntVarP(&keep, "keep", "n", 0, "the `number` of snapshots to keep, at least 3")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only print what would be removed and where history would begin")
 	return cmd

@@ -4,6 +4,7 @@
 # Prints the znodes of Kafka's topics for `paddock cli import`. It changes nothing.
 # Pass Kafka's chroot (or /), and every log directory of every broker, copied after a clean shutdown.
 set -euo pipefail
+shopt -s dotglob # a topic's name may begin with a dot
 
 fail() {
 	echo "$*" >&2
@@ -29,6 +30,8 @@ for dir; do
 		topic=${BASH_REMATCH[1]}
 		partition=${BASH_REMATCH[2]}
 
+		grep -qs '^topic_id: .' "$log/partition.metadata" ||
+			fail "found no topic ID in ${log}partition.metadata: this script needs inter.broker.protocol.version 2.8 or newer"
 		id=$(sed -n 's/^topic_id: //p' "$log/partition.metadata")
 		[[ ${ids[$topic]:-$id} == "$id" ]] ||
 			fail "$topic was recreated while a broker was down: move its old logs out of that broker's directory and its copy"

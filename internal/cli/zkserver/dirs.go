@@ -143,11 +143,14 @@ func (in *Instance) recreate() error {
 	return store.MarkNew()
 }
 
-// CheckDataDir fails unless dir is the server's dataDir. The snapshots of another
+// CheckOwnDirs fails unless each directory is the server's, or "". The snapshots of another
 // directory say nothing about the logs that this server needs.
-func (in *Instance) CheckDataDir(dir string) error {
-	if !config.SameFile(dir, in.dataDir) {
-		return fmt.Errorf("%s is not the dataDir of %s, which is %s", dir, in.file, in.dataDir)
+func (in *Instance) CheckOwnDirs(logDir, dataDir string) error {
+	if logDir != "" && !config.SameFile(logDir, in.dataLogDir) {
+		return fmt.Errorf("%s is not the dataLogDir of %s, which is %s", logDir, in.file, in.dataLogDir)
+	}
+	if dataDir != "" && !config.SameFile(dataDir, in.dataDir) {
+		return fmt.Errorf("%s is not the dataDir of %s, which is %s", dataDir, in.file, in.dataDir)
 	}
 	return nil
 }

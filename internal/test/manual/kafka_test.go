@@ -30,16 +30,17 @@ func TestKafkaTopicsFromLogs(t *testing.T) {
 		"a newer epoch":    {replica{0, "A", "2\n3 0\n10 5", 6}, `"leader_epoch":1010,"leader":2`, false},
 		"an empty replica": {replica{0, "A", "0", 0}, `"leader":1`, false},
 		"a crash":          {first, "did not shut down cleanly", false},
-		"another topic ID": {replica{0, "B", "0", 0}, "my-topic.v1 was recreated", true},
-		"a missing broker": {replica{2, "A", "0", 0}, "no directory has my-topic.v1-1", true},
+		"another topic ID": {replica{0, "B", "0", 0}, ".my-topic.v1 was recreated", true},
+		"no topic ID":      {replica{0, "", "0", 0}, "found no topic ID", true},
+		"a missing broker": {replica{2, "A", "0", 0}, "no directory has .my-topic.v1-1", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			args := []string{"-c", read(t, "deploy/kafka/topics-from-logs.sh"), "script", "/"}
 			for i, r := range []replica{first, c.second} {
-				dir, log := t.TempDir(), fmt.Sprint("my-topic.v1-", r.partition)
+				dir, log := t.TempDir(), fmt.Sprint(".my-topic.v1-", r.partition)
 				must(t, os.CopyFS(dir, fstest.MapFS{
 					"meta.properties":                  {Data: fmt.Appendf(nil, "broker.id=%d\n", i+1)},
-					"recovery-point-offset-checkpoint": {Data: fmt.Appendf(nil, "0\n1\nmy-topic.v1 %d %d\n", r.partition, r.offset)},
+					"recovery-point-offset-checkpoint": {Data: fmt.Appendf(nil, "0\n1\n.my-topic.v1 %d %d\n", r.partition, r.offset)},
 					log + "/partition.metadata":        {Data: []byte("version: 0\ntopic_id: " + r.id)},
 					log + "/leader-epoch-checkpoint":   {Data: []byte("0\n" + r.epochs + "\n")},
 					log + ".1f-delete/0.log":           {},
