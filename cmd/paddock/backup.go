@@ -65,7 +65,7 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 			return plainInterrupt(userdir.Explain(b.run(cmd.Context(), args[0])))
 		},
 	}
-	b.from = fromFlag(cmd)
+	b.from = localFromFlag(cmd)
 	connectFlags(cmd, &b.settings)
 	b.schedule.define(cmd)
 	f := cmd.Flags()

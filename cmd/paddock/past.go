@@ -28,6 +28,13 @@ func fromFlag(cmd *cobra.Command) *string {
 		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@HISTORY, archives, - or an admin server snapshot")
 }
 
+// localFromFlag is fromFlag for a command whose default is the one that localHelp describes.
+func localFromFlag(cmd *cobra.Command) *string {
+	from := fromFlag(cmd)
+	cmd.Flags().Lookup("from").DefValue = ""
+	return from
+}
+
 // openFiles opens the value of fromFlag. Progress and warnings go to standard error.
 func openFiles(from string) (*past.Files, error) {
 	return openPeriod(from, past.Moment{}, past.Moment{})

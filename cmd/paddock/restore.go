@@ -77,7 +77,10 @@ The exit status is 1 if the restore fails or is canceled, and 2 for a usage erro
 }
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
-	if r.path != "" && len(args) == 0 && r.to == "" && len(r.admin) == 0 {
+	if len(args) > 0 {
+		return fmt.Errorf("unexpected argument %q; does a flag lack its value?\nusage: %s", args[0], cmd.UseLine())
+	}
+	if r.path != "" && r.to == "" && len(r.admin) == 0 {
 		if r.expireSessions {
 			return errors.New("--expire-sessions is for --to and --admin: --path restores no sessions")
 		}
@@ -90,7 +93,7 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 		return errors.New("--to takes no URL: it names the directories of a server, and --from the backup")
 	}
 	// The default of --from must not replace the data of some other server.
-	if len(args) > 0 || (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
+	if (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {
 		return errors.New("usage: " + cmd.UseLine())
 	}
 	if r.interactive && *r.from == "-" {
@@ -106,7 +109,7 @@ func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 		switch {
 		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json", "dry-run", "interactive", "expire-sessions"}, f.Name):
 		case !forAdmin:
-			err = fmt.Errorf("--%s is for a subtree: use --path PATH, without --to, --admin or arguments", f.Name)
+			err = fmt.Errorf("--%s is for a subtree: use --path PATH, without --to or --admin", f.Name)
 		case r.to != "":
 			err = fmt.Errorf("--%s is for --admin and --path: --to connects to no server", f.Name)
 		}

@@ -49,7 +49,7 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	}
 	var w writeFlags
 	var s past.Query
-	from, f := fromFlag(cmd), cmd.Flags()
+	from, f := localFromFlag(cmd), cmd.Flags()
 	w.define(cmd)
 	f.Var(&s.Since, "since", "undo changes since this point in time")
 	f.Var(&s.Until, "until", "undo changes up to this point in time")
@@ -59,9 +59,13 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	f.BoolVar(&kinds.ACLs, "acls", false, "revert changed ACLs")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || s.Since.IsLatest() {
-			return errors.New("usage: " + cmd.UseLine())
+			return errors.New("usage: " + cmd.UseLine() + "\nfor example: paddock undo /config -i --since 10m")
 		}
-		return w.checkWrite(cmd, args[0])
+		err := w.checkWrite(cmd, args[0])
+		if kinds.ACLs && errors.Is(err, subtree.ErrReserved) { // clients can change the ACLs of /zookeeper
+			return zk.CheckPath(args[0])
+		}
+		return err
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := load(&w.login); err != nil {

@@ -131,7 +131,7 @@ func (r *review) approvedPlan(ctx context.Context, target *undo.Target) (*undo.P
 // newChanges describes the changes of a plan that are not in seen, and adds them to it.
 func newChanges(plan *undo.Plan, seen map[string]bool) (lines []string) {
 	for _, c := range plan.Changes() {
-		if line := string(c.Action) + " " + c.Path; !seen[line] {
+		if line := output.UndoChange(plan, c); !seen[line] {
 			seen[line] = true
 			lines = append(lines, line)
 		}

@@ -173,7 +173,7 @@ func TestReviewAsksAgainBeforeOtherWrites(t *testing.T) {
 	_, err = a.app.SetACL(t.Context(), "/app", []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}}, -1)
 	must(t, err)
 	fmt.Fprintln(keyboard, "y")
-	screen.Await(t, "setAcl /app")
+	screen.Await(t, `setAcl /app "world:anyone:cdrwa"`)
 	fmt.Fprintln(keyboard, "n")
 	a.expect(p.Wait(t), 1, "live")
 }

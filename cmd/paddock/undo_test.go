@@ -131,6 +131,9 @@ func TestUndoOnATerminal(t *testing.T) {
 func TestWrongCommandLinesOfUndo(t *testing.T) {
 	for line, want := range map[string]string{
 		"undo /a":                                   "usage",
+		"undo /a -i":                                "for example",
+		"undo /zookeeper/ --acls --since 1m":        "/zookeeper/",
+		"restore --path /a --from --server h":       `unexpected argument "h"`,
 		"undo a --since 1m":                         "/",
 		"undo /zookeeper/quota --since 1m":          "belongs to the server",
 		"undo /a --since 1m --from d":               "give both",

@@ -7,9 +7,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/security/acl"
 )
 
 // UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.
@@ -56,8 +59,28 @@ func UndoSummary(p *undo.Plan) string {
 	return text
 }
 
-// UndoScope prints the target and the moments of a dry run.
+// UndoChange describes a change for review. It hides password hashes.
+func UndoChange(p *undo.Plan, c subtree.Change) string {
+	line := string(c.Action) + " " + c.Path
+	if c.Action != subtree.SetACL {
+		return line
+	}
+	var entries []string
+	for _, e := range acl.Redact(p.PlannedACL(c.Path)) {
+		entries = append(entries, acl.EntryText(e))
+	}
+	return fmt.Sprintf("%s %q", line, strings.Join(entries, ",")) // an ID may contain control characters
+}
+
+// UndoScope prints the first new ACLs, the target and the moments of a dry run.
 func UndoScope(w io.Writer, p *undo.Plan, server string) {
+	var acls []string
+	for _, c := range p.Changes() {
+		if c.Action == subtree.SetACL {
+			acls = append(acls, UndoChange(p, c))
+		}
+	}
+	FirstLines(w, acls)
 	from, to := p.Moments()
 	if fmt.Fprintf(w, "Nothing was written to %s. The znodes come from %s", server, from); to != from {
 		fmt.Fprintf(w, " to %s", to)

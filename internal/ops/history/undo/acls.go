@@ -66,3 +66,6 @@ func (p *Plan) compareACLs(context.Context) error {
 	}
 	return nil
 }
+
+// PlannedACL returns the ACL that the plan gives a znode. The path must be that of a SetACL change.
+func (p *Plan) PlannedACL(path string) []zk.ACL { return p.jobAt(path).ACL }

@@ -7,8 +7,10 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
+	"paddock/zktest"
 )
 
 func world(perms int32) []zk.ACL { return []zk.ACL{{Perms: perms, Scheme: "world", ID: "anyone"}} }
@@ -112,5 +114,44 @@ func TestRollbackWarnsOfEphemeralACLs(t *testing.T) {
 		before := s.now()
 		s.do(setACL(r+"/b", wrongACL), ephemeral(r+"/c"), setACL(r+"/c", wrongACL), ephemeral(r+"/d"))
 		s.apply(s.at(r, before), Options{}, warnEphemeralACL+": "+r+"/b and 1 more")
+	})
+}
+
+func TestUndoOfSystemACLs(t *testing.T) {
+	for name, kinds := range map[string]Kinds{"alone": {ACLs: true}, "with values": {ACLs: true, Values: true}} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				s := newSite(t, zktest.WithSettings(map[string]string{"skipACL": "yes"}))
+				s.do(create("/zookeeper/kept", "old"), create("/zookeeper/gone", ""))
+				then := s.now()
+				q := past.Query{Path: "/", Since: then}
+				want := map[string][]zk.ACL{"/": zk.OpenACL, "/zookeeper": zk.OpenACL, "/zookeeper/kept": zk.OpenACL,
+					"/zookeeper/quota": zk.OpenACL, "/zookeeper/config": world(zk.PermRead)}
+				for path := range want {
+					s.do(setACL(path, wrongACL))
+				}
+				s.do(set("/zookeeper/kept", "new"), remove("/zookeeper/gone"))
+				s.apply(s.at("/", then), Options{}, warnSystemACL)
+
+				target, err := Find(s.ctx, s.files(), q, kinds)
+				s.must(err)
+				s.apply(target, Options{})
+				for path, list := range want {
+					s.expectACL(path, list)
+				}
+				s.expect("/zookeeper/kept", "new", 1)
+				s.expectChildren("/zookeeper", "config", "kept", "quota")
+			})
+		})
+	}
+}
+
+func TestUndoOfACLsNeedsNoReadPermission(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		since := s.now()
+		s.do(setACL(s.root, world(zk.PermAdmin)))
+		s.apply(s.changedACLs(since), Options{})
+		s.expectACL(s.root, zk.OpenACL)
 	})
 }

@@ -137,9 +137,17 @@ func (p *Plan) checkEdits() error {
 
 // Replaced returns the present and the planned value of a znode whose value the plan replaces.
 func (p *Plan) Replaced(path string) (present, planned []byte) {
-	i, found := slices.BinarySearchFunc(p.jobs, path, func(j *job, path string) int { return cmp.Compare(j.path, path) })
-	if !found {
+	j := p.jobAt(path)
+	if j == nil {
 		return nil, nil
 	}
-	return p.jobs[i].have.Data, p.jobs[i].Data
+	return j.have.Data, j.Data
+}
+
+func (p *Plan) jobAt(path string) *job {
+	i, found := slices.BinarySearchFunc(p.jobs, path, func(j *job, path string) int { return cmp.Compare(j.path, path) })
+	if !found {
+		return nil
+	}
+	return p.jobs[i]
 }

@@ -63,6 +63,7 @@ const (
 	warnChangedAgain = "values that were changed again stay as they are"
 	warnACLChanged   = "ACLs that were changed again stay as they are"
 	warnEphemeralACL = "later changes to the ACLs of ephemeral znodes are not rolled back (paddock undo --acls reverts them)"
+	warnSystemACL    = "later ACL changes in /zookeeper are not rolled back (paddock undo --acls reverts them)"
 	warnMerged       = "values that were changed again keep those later changes"
 	warnDenied       = "znodes that exist and that this session may not read stay as they are"
 	warnEphemeral    = "ephemeral znodes are in the way and stay as they are"
@@ -135,7 +136,8 @@ func (p *Plan) read(ctx context.Context) error {
 	return subtree.Each(len(p.jobs), func(i int) error {
 		defer p.opt.Progress.Add(1)
 		j := p.jobs[i]
-		err := subtree.Walk(ctx, p.Client, j.path, subtree.Reading{Data: true, ACL: true, Levels: 1}, func(n *subtree.Node) error {
+		reading := subtree.Reading{Data: !j.aclOnly, ACL: true, Levels: 1}
+		err := subtree.Walk(ctx, p.Client, j.path, reading, func(n *subtree.Node) error {
 			j.have, j.Seen = *n, n.Versions()
 			guarding.Lock()
 			defer guarding.Unlock()

@@ -32,6 +32,7 @@ type znode struct {
 type replay struct {
 	files   *past.Files
 	root    string
+	system  bool // also follow /zookeeper, whose ACLs clients can change
 	znodes  map[string]*znode
 	deleted map[string]int32 // the highest counter of each path at a deletion, or before a gap
 	began   past.Point
@@ -76,7 +77,7 @@ func (r *replay) begin(ctx context.Context, m past.Moment) error {
 
 func (r *replay) follows(at string) bool {
 	related := tree.Contains(r.root, at) || tree.Contains(at, r.root)
-	return related && !reserved(at) && path.Base(at) != subtree.ScratchName
+	return related && (r.system || !reserved(at)) && path.Base(at) != subtree.ScratchName
 }
 
 func (r *replay) load(v tree.View, ref tree.Ref, at string, parent *znode) {

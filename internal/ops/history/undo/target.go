@@ -70,6 +70,7 @@ func Find(ctx context.Context, files *past.Files, q past.Query, kinds Kinds, ses
 		s.edits, s.nothing = edits{}, ErrNothingChanged
 	}
 	if kinds.ACLs {
+		s.system = true
 		s.aclEdits, s.nothing = map[string]*aclEdit{}, fmt.Errorf("%w or changed an ACL", s.nothing)
 	}
 	if kinds == (Kinds{ACLs: true}) {
@@ -139,13 +140,13 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 		if selected {
 			s.noteLost(c)
 		}
-		onlyACLs := s.aclEdits != nil && s.edits == nil
+		onlyACLs := s.aclEdits != nil && s.edits == nil || reserved(c.Path)
 		deleted := selected && !onlyACLs && z != nil && c.Op == change.Delete
 		if deleted {
 			s.found[z.path] = z
 			s.changes.touch(c.Session, z, c.Point).deleted++
 		}
-		edited := s.edits != nil && tree.Contains(s.Path, c.Path) && s.edits.note(c, z, selected)
+		edited := s.edits != nil && !onlyACLs && tree.Contains(s.Path, c.Path) && s.edits.note(c, z, selected)
 		if edited && c.Op != change.Delete {
 			if z == nil { // a create can continue an edit
 				z = &znode{path: c.Path, acl: slices.Clone(c.ACL)}
@@ -210,8 +211,14 @@ func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Ta
 	}
 	t.overwrite, t.from, t.to = true, r.began, r.began
 	t.ephemerals = maps.Clone(r.ephemerals)
+	visit := func(c past.Change, _ *znode) {
+		r.noteLost(c)
+		if root == "/" && c.Op == change.SetACL && reserved(c.Path) {
+			t.warnings = []string{warnSystemACL}
+		}
+	}
 	// Later logs only add to the counters. If they are damaged, the plan warns of that.
-	if err := r.run(ctx, func(c past.Change, _ *znode) { r.noteLost(c) }); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
+	if err := r.run(ctx, visit); err != nil && cmp.Or(ctx.Err(), files.Memory.Err()) != nil {
 		return nil, err
 	}
 	t.takeCounters(r)

@@ -184,6 +184,9 @@ func (w *walker) read(ctx context.Context, n *Node) (err error) {
 		}
 	case list:
 		n.Children, n.Stat, err = w.c.ChildrenWithStat(ctx, n.Path)
+	case w.ACL: // unlike exists, this also works with only the admin permission
+		n.ACL, n.Stat, err = w.c.GetACL(ctx, n.Path)
+		return err
 	default:
 		var exists bool
 		if n.Stat, exists, err = w.c.Exists(ctx, n.Path); err == nil && !exists {
