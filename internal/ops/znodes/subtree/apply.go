@@ -149,6 +149,10 @@ func (s *sender) check(ctx context.Context, writes []*Write) error {
 	return Each(len(writes), func(i int) error {
 		w := writes[i]
 		stat, exists, err := s.Client.Exists(ctx, w.Path)
+		if w.newACL && errors.Is(err, zk.ErrNoAuth) { // setACL needs only the admin permission
+			_, stat, err = s.Client.GetACL(ctx, w.Path)
+			exists = err == nil
+		}
 		if exists && (stat.Czxid != w.Seen.Czxid || w.Delete && stat.Aversion != w.Seen.ACL) {
 			return fmt.Errorf("%s: %w", w.Path, ErrReplaced)
 		}
