@@ -50,7 +50,11 @@ func TestReconfigClosesClientPorts(t *testing.T) {
 			c.restartWith(1, expand(tc.settings))
 			c.Leader()
 			for _, ports := range tc.lines[1:] {
-				_, _, err := c.connect(2).Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{line + expand(ports)}, Version: -1})
+				change := zk.Reconfiguration{Joining: []string{line + expand(ports)}, Version: -1}
+				if ports == "" { // only a full list may omit the client part
+					change.Joining, change.Members = nil, []string{line, c.Members[1], c.Members[2]}
+				}
+				_, _, err := c.connect(2).Reconfig(t.Context(), change)
 				c.must(err)
 				time.Sleep(time.Second)
 			}

@@ -155,8 +155,10 @@ func TestMonitor(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		addr := loaded(t)
 		time.Sleep(time.Second) // for an uptime
+		added, err := os.ReadFile("testdata/4lw/mntr-added-in-3.10.txt")
+		must(t, err)
 		known := map[string]bool{}
-		for line := range strings.Lines(recorded(t, "mntr")) {
+		for line := range strings.Lines(recorded(t, "mntr") + string(added)) {
 			key, _, _ := strings.Cut(line, "\t")
 			known[key] = true
 		}
