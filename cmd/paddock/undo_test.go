@@ -132,7 +132,7 @@ func TestWrongCommandLinesOfUndo(t *testing.T) {
 	for line, want := range map[string]string{
 		"undo /a":                                   "usage",
 		"undo /a -i":                                "for example",
-		"undo /zookeeper/ --acls --since 1m":        "/zookeeper/",
+		"undo /zookeeper/ --acls --since 1m":        "must not end with /",
 		"restore --path /a --from --server h":       `unexpected argument "h"`,
 		"undo a --since 1m":                         "/",
 		"undo /zookeeper/quota --since 1m":          "belongs to the server",
