@@ -13,10 +13,24 @@ import (
 	"paddock/proto"
 )
 
+// A ReasonKind classifies why a server is not ready. It is the Reason line of lnge, so its values never change.
+type ReasonKind string
+
+// The kinds of reasons.
+const (
+	NoQuorum       ReasonKind = "no-quorum"
+	QuorumPort     ReasonKind = "quorum-port"     // elections work, but the leader and a learner cannot connect
+	QuorumSecurity ReasonKind = "quorum-security" // TLS or SASL between the servers fails
+	ListChange     ReasonKind = "server-list-change"
+	NoLeader       ReasonKind = "no-leader"   // for no known cause
+	LeaderOnly     ReasonKind = "leader-only" // leaderServes=no
+	OtherReason    ReasonKind = "other"
+)
+
 // RemedyQuorumSecurity ends the response to redy if TLS or SASL between the servers fails.
 const RemedyQuorumSecurity = "Give all servers matching sslQuorum, ssl.quorum.* and quorum.auth.* settings, with valid certificates and credentials, and restart those that you change"
 
-// The doctor recognizes these parts of the response to redy, to merge it with the finding for its cause.
+// The doctor of 0.5.0 matches these parts of the response to redy, and RemedyQuorumSecurity.
 const (
 	CauseListChange  = "it is waiting to avoid a split brain after a server list change"
 	RemedyNoQuorum   = "Start those servers if they are down; otherwise check their server.N lines, DNS and the firewall for their election ports"

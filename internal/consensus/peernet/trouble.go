@@ -94,8 +94,8 @@ func isTimeout(err error) bool {
 	return ok && e.Timeout()
 }
 
-// TLSFails is the Summary of a failed TLS handshake. The doctor looks for it in the response to redy.
-const TLSFails = "TLS fails"
+// IsTLSError reports whether a TLS handshake has failed.
+func IsTLSError(err error) bool { return errors.Is(err, errTLS) }
 
 // Summary returns the kind of an error of either port. The text has no name and no address.
 func Summary(err error) string {
@@ -103,7 +103,7 @@ func Summary(err error) string {
 	dns, isDNS := errors.AsType[*net.DNSError](err)
 	switch {
 	case plain == errTLS:
-		return TLSFails
+		return "TLS fails" // the doctor of 0.5.0 matches this text
 	case plain == errSASL:
 		return "SASL fails"
 	case isPlain:

@@ -99,7 +99,7 @@ func (a *Admin) lineage() answer {
 	if url := a.adminURL.Load(); url != nil && a.local {
 		text += "Admin: " + *url + "\n"
 	}
-	return word(text)
+	return word(text + a.reasonLines())
 }
 
 // warnings returns the failures that do not affect readiness. None contains a newline.

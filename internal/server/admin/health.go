@@ -3,10 +3,12 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/server/ensemble"
 )
 
@@ -46,7 +48,7 @@ func (a *Admin) Ready() error {
 		return err
 	}
 	if !a.src.Config.LeaderServes && a.health().Mode == "leader" {
-		return errors.New("it leads, and leaderServes is off")
+		return &ensemble.Reason{Kind: diag.LeaderOnly, Cause: "it leads, and leaderServes is off"}
 	}
 	return nil
 }
@@ -67,4 +69,17 @@ func (a *Admin) readiness() answer {
 		text = reason.Detailed()
 	}
 	return word("not ready: " + text + "\n")
+}
+
+// reasonLines returns the lines of lnge that classify the response to redy, or "" if the server is ready.
+func (a *Admin) reasonLines() string {
+	err := a.Ready()
+	if err == nil {
+		return ""
+	}
+	reason, ok := errors.AsType[*ensemble.Reason](err)
+	if !ok {
+		reason = new(ensemble.Reason)
+	}
+	return fmt.Sprintf("Reason: %s\nQuorum TLS fails: %t\n", cmp.Or(reason.Kind, diag.OtherReason), reason.TLSFails())
 }

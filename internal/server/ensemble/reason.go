@@ -21,10 +21,11 @@ import (
 
 // A Reason is a server's one answer to the question why it does not serve, and what the operator should do.
 type Reason struct {
-	Cause      string    // a clause about the server, without a full stop
-	Missing    []Missing // the voters that it does not reach
-	Remedy     string    // whole sentences without the last full stop, or ""
-	LastResort string    // continues Remedy with the offer of a recovery, or ""
+	Kind       diag.ReasonKind // "" stands for diag.OtherReason
+	Cause      string          // a clause about the server, without a full stop
+	Missing    []Missing       // the voters that it does not reach
+	Remedy     string          // whole sentences without the last full stop, or ""
+	LastResort string          // continues Remedy with the offer of a recovery, or ""
 }
 
 // Missing is a voter with the last error about it.
@@ -40,6 +41,11 @@ func (r *Reason) Error() string { return r.text(false) }
 
 // Detailed is Error with the errors themselves, which have names and addresses.
 func (r *Reason) Detailed() string { return r.text(true) }
+
+// TLSFails reports whether the TLS handshake with a voter fails. That can accompany a reason of any kind.
+func (r *Reason) TLSFails() bool {
+	return slices.ContainsFunc(r.Missing, func(m Missing) bool { return peernet.IsTLSError(m.Err) })
+}
 
 // oneClause keeps an error in its line and in its sentence.
 var oneClause = strings.NewReplacer("\n", "; ", ". ", "; ")
@@ -91,6 +97,7 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case guards.RecoveryWaits != "":
 		r.Cause, wait = "its recovery is blocked", guards.RecoveryWaits
 	case guards.Waits != "":
+		r.Kind = diag.ListChange
 		r.Cause, wait = diag.CauseListChange, guards.Waits
 	case guards.MembersWait != "":
 		wait = guards.MembersWait
@@ -101,21 +108,24 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	case s.Role != proto.Looking && len(r.Missing) == 1 && r.Missing[0].Summary == leaderReached:
 		r.Remedy = fmt.Sprintf(`Run "paddock status" on server %d to see what it waits for, or check its log`, r.Missing[0].Sid)
 	case slices.ContainsFunc(r.Missing, func(m Missing) bool { return peernet.IsSecurityError(m.Err) }):
-		r.Remedy = diag.RemedyQuorumSecurity
+		r.Kind, r.Remedy = diag.QuorumSecurity, diag.RemedyQuorumSecurity
 	case s.Role == proto.Looking && !n.isQuorumWithout(r.Missing):
+		r.Kind = diag.NoQuorum
 		wait = "too few voters answer (no quorum). " + diag.RemedyNoQuorum
 		r.LastResort = n.offerRecovery(r.Missing, guards.Last)
 	case guards.VoterLacksLog:
 		wait = "the voters that have the latest writes are missing an earlier transaction log. " + digestcheck.AdviceGap
 	case s.Role != proto.Looking && len(r.Missing) > 0 && s.Stage != zab.Synchronization, len(r.Missing) == 1 && n.ballots.Connected(r.Missing[0].Sid): // elections work
-		r.Remedy = diag.RemedyQuorumPort
+		r.Kind, r.Remedy = diag.QuorumPort, diag.RemedyQuorumPort
 	}
 	if wait != "" {
 		cause, remedy, _ := strings.Cut(wait, ". ")
 		r.Cause += ": " + cause
 		r.Remedy = remedy
 	}
-	r.Remedy = cmp.Or(r.Remedy, diag.RemedyUnknown)
+	if r.Remedy == "" {
+		r.Kind, r.Remedy = cmp.Or(r.Kind, diag.NoLeader), diag.RemedyUnknown
+	}
 	return r
 }
 

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/quorum"
@@ -186,8 +185,8 @@ func (e *exam) checkPorts(s *server) {
 
 // checkPeers dials the ports that this member needs: all election ports, and the leader's quorum port.
 func (e *exam) checkPeers(s *server) {
-	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server")      // checkState reports the server's own reason
-	failsSecurity := strings.HasSuffix(s.notReady, diag.RemedyQuorumSecurity) // that advice omits stopped peers
+	knowsWhy := s.role() == "" && s.notReady != "" && !e.skips("server") // checkState reports the server's own reason
+	failsSecurity := s.reason.kind == diag.QuorumSecurity                // that advice omits stopped peers
 	if !s.cfg.Distributed() || e.skips("peers") || (knowsWhy && !failsSecurity) {
 		return
 	}

@@ -53,7 +53,8 @@ func (e *exam) compareWithLeader(s *server) {
 		leader.compared = true
 	}
 	if d.Differed {
-		e.find(failure, "digests", s, "its data differs from the leader's at zxid %s (digest mismatch)", d.ComparedAt).advise(adviceDigests)
+		e.find(failure, "digests", s, "its data differs from the leader's at zxid %s (digest mismatch)", d.ComparedAt).
+			adviseAs(digestMismatch, adviceDigests)
 	}
 }
 

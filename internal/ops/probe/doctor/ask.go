@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/ops/probe/words"
 	"paddock/zk"
@@ -48,15 +49,10 @@ func (e *exam) askServer(s *server) {
 	}
 	if s.Paddock || s.Mode == "" {
 		e.askDiag(s)
+		e.askReason(s)
 	}
 	if s.Mode == "" {
-		s.notReady, _ = s.client.Redy(e.ctx, s.addr) // Apache's server gives no reason
 		return
-	}
-	if s.Paddock {
-		if s.notReady, err = s.client.Redy(e.ctx, s.addr); err != nil {
-			s.failed["redy"] = err
-		}
 	}
 	e.ask(s, "conf", s.readConf)
 	e.ask(s, "mntr", s.readMntr)
@@ -82,6 +78,21 @@ func (e *exam) ask(s *server, word string, read func(text string) error) bool {
 		s.failed[word] = err
 	}
 	return err == nil
+}
+
+func (e *exam) askReason(s *server) {
+	var err error
+	s.notReady, err = s.client.Redy(e.ctx, s.addr)
+	if err != nil && s.Mode != "" { // otherwise it may be Apache's server, which lacks redy
+		s.failed["redy"] = err
+	}
+	if s.notReady == "" {
+		return
+	}
+	text, _ := s.client.Ask(e.ctx, s.addr, "lnge") // without a kind, the reason is a finding of its own
+	fields := words.Pairs(text, "\n", ": ")
+	cause, remedy, _ := strings.Cut(s.notReady, ". ")
+	s.reason = reason{diag.ReasonKind(fields["Reason"]), fields["Quorum TLS fails"] == "true", cause, remedy}
 }
 
 func (e *exam) askDiag(s *server) {

@@ -15,23 +15,23 @@ func (e *exam) noLeaderCauses(s *server) (causes []*Finding) {
 	if !s.up || (s.role() != "" && s.Mode != "read-only") || e.skips("server") {
 		return nil
 	}
-	_, remedy, _ := strings.Cut(s.notReady, ". ")
-	noQuorum := remedy == "" || strings.HasPrefix(remedy, diag.RemedyNoQuorum) // Apache ZooKeeper gives no reason
-	cannotConnect := noQuorum || remedy == diag.RemedyQuorumPort || remedy == diag.RemedyUnknown
+	kind := s.reason.kind
+	noQuorum := kind == diag.NoQuorum || s.notReady == "" // Apache ZooKeeper gives no reason
+	cannotConnect := noQuorum || kind == diag.QuorumPort || kind == diag.NoLeader
 	quorumRuns := e.isMajority(s, func(o *server) bool { return o.up })
 	for i, f := range e.report.Findings {
 		var explains bool
 		switch {
-		case remedy == diag.RemedyQuorumSecurity: // only one side of a handshake knows why it failed
-			explains = f.Advice == remedy+"."
-		case strings.HasPrefix(s.notReady, diag.CauseListChange):
-			explains = strings.Contains(f.Advice, adviceMembers)
+		case kind == diag.QuorumSecurity: // only one side of a handshake knows why it failed
+			explains = f.reason == kind
+		case kind == diag.ListChange:
+			explains = f.kind == listMismatch
 		case f.Server == s.name && f.Check == "peers":
 			explains = noQuorum
 		case f.Server == s.name && f.Check == "certificates":
 			explains = s.notReady == "" && e.badQuorumCert && f.Level == failure
 		case quorumRuns:
-			explains = cannotConnect && f.Server == s.name && f.Advice == adviceMembers
+			explains = cannotConnect && f.Server == s.name && f.kind == listMismatch
 		case noQuorum:
 			stopped := slices.ContainsFunc(e.servers, func(o *server) bool { return o.name == f.Server && o.isStopped() })
 			explains = stopped && f.Level == failure && !f.secondary
@@ -62,9 +62,10 @@ func (e *exam) isMajority(s *server, match func(*server) bool) bool {
 // addSymptom adds the reason why s has no leader to the findings for its causes. It quotes the whole reason,
 // which may reveal a second cause.
 func (e *exam) addSymptom(causes []*Finding, s *server) {
-	reason, remedy, _ := strings.Cut(cmp.Or(s.notReady, "it is not in sync with a leader"), ". ")
-	remedy = s.withNames(remedy)
-	recovery, offersRecovery := strings.CutPrefix(remedy, diag.RemedyNoQuorum+". ")
+	reason := cmp.Or(s.reason.cause, "it is not in sync with a leader")
+	kind, remedy := s.reason.kind, s.withNames(s.reason.remedy)
+	_, recovery, _ := strings.Cut(remedy, ". ")
+	offersRecovery := kind == diag.NoQuorum && recovery != ""
 	mayHaveData := func(o *server) bool { return !o.isStopped() || o.snapshotSize > 0 || (o.cfg != nil && e.skips("logs")) }
 	for _, f := range causes {
 		if !strings.Contains(f.Problem, reason) {
@@ -72,12 +73,12 @@ func (e *exam) addSymptom(causes []*Finding, s *server) {
 		}
 		switch {
 		case strings.Contains(f.Advice, remedy):
-		case strings.HasPrefix(reason, diag.CauseListChange): // it comes first, because the server knows who has the newest data
+		case kind == diag.ListChange: // it comes first, because the server knows who has the newest data
 			f.Advice = remedy + ". " + f.Advice
-		case remedy == diag.RemedyQuorumPort:
+		case kind == diag.QuorumPort:
 			f.Advice += " " + remedy + "."
-		case offersRecovery && f.Advice == adviceStart && !e.isMajority(s, mayHaveData):
-			f.Advice += " " + recovery + "."
+		case offersRecovery && f.kind == serverStopped && !e.isMajority(s, mayHaveData):
+			f.adviseAs(serverMayBeLost, f.Advice+" "+recovery+".")
 		}
 	}
 }
@@ -85,9 +86,9 @@ func (e *exam) addSymptom(causes []*Finding, s *server) {
 // mergeSplitBrain leaves one finding for a split brain. The two sides always differ in membership
 // and data, and the usual advice for a digest mismatch would discard one side's writes.
 func (r *Report) mergeSplitBrain() {
-	i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Advice == adviceSplitBrain })
+	i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.kind == splitBrain })
 	if i < 0 { // no server has confirmed it
-		i = slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Advice == adviceTwoLeaders })
+		i = slices.IndexFunc(r.Findings, func(f Finding) bool { return f.kind == twoLeaders })
 	}
 	if i < 0 {
 		return
@@ -95,7 +96,7 @@ func (r *Report) mergeSplitBrain() {
 	cause := r.Findings[i]
 	var others []Finding
 	for _, f := range slices.Delete(r.Findings, i, i+1) {
-		if f.Advice != adviceTwoLeaders && f.Advice != adviceDigests {
+		if f.kind != twoLeaders && f.kind != digestMismatch {
 			others = append(others, f)
 		} else if f.Check == "members" { // the operator must correct these lines
 			cause.Problem += "; compared with " + f.Server + ", " + f.Problem

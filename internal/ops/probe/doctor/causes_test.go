@@ -150,3 +150,19 @@ func TestClientAddressOfAnotherHost(t *testing.T) {
 	file := writeConfig(t, t.TempDir(), "clientPortAddress=192.0.2.2")
 	newClinic(t).finds(file, "error addresses .* listen on 192.0.2.2, which is not an address of this machine")
 }
+
+func TestDiagnosisDependsOnTheKindOfReason(t *testing.T) {
+	const reworded = "error server .* reworded cause"
+	for lnge, want := range map[string][]string{
+		"Reason: no-quorum\n": {"error server zk1:2181: .* meanwhile, on zk2:2181: reworded cause"},
+		"Reason: other\n":     {"error server zk1:2181", reworded},
+		"Server: 1\n":         {"error server zk1:2181", reworded},
+	} {
+		c := answering(t, map[string]string{
+			"srvr": "This ZooKeeper instance is not currently serving requests\n",
+			"redy": "not ready: reworded cause. Reworded advice\n",
+			"lnge": lnge,
+		})
+		c.finds("zk1:2181,zk2:2181", want...)
+	}
+}

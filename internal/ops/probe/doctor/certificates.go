@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/consensus/peernet"
 	"paddock/internal/security/certs"
 	"paddock/internal/security/tlsconf"
 )
@@ -86,9 +85,9 @@ func (e *exam) checkStore(s *server, settings tlsconf.Settings) {
 	case s.isStopped():
 		e.reportUnreadable(s, "certificates", files...)
 	}
-	cause, _, _ := strings.Cut(s.notReady, ". ")
+	cause := s.reason.cause
 	leftOut := s.up && s.role() == "" && cause == "" && len(e.withRole("leader")) > 0 // Apache ZooKeeper gives no cause
-	rejected := settings.Member && (leftOut || strings.Contains(cause, peernet.TLSFails))
+	rejected := settings.Member && (leftOut || s.reason.tlsFails)
 	for _, p := range problems {
 		if rejected && !p.Certain && !p.Skipped {
 			p.Certain = true
@@ -135,7 +134,7 @@ func (e *exam) checkEnd(s *server, expired, advice, what string, end time.Time) 
 	date := end.UTC().Format("2006-01-02 15:04 MST")
 	switch left := end.Sub(e.now()); {
 	case left <= 0:
-		e.find(expired, "certificates", s, "%s expired on %s", what, date).advise(advice)
+		e.find(expired, "certificates", s, "%s expired on %s", what, date).adviseAs(certificateExpired, advice)
 	case left < expiryWarning:
 		e.find(warning, "certificates", s, "%s expires in %s, on %s", what, count(int(left/day), "day"), date).advise(advice)
 	}

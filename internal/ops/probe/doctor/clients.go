@@ -83,11 +83,16 @@ func (e *exam) checkConnections(s *server) {
 	}
 	before := len(e.report.Findings)
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
-		switch n := byHost[host]; {
-		case limit > 0 && near(int64(n), int64(limit)):
-			e.find(warning, "connections", s, "%s may leak connections: it has %d, and maxClientCnxns is %d, at which new ones are refused", host, n, limit).advise(adviceConnections)
-		case n >= manyConnections:
-			e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n).advise(adviceConnections)
+		n := byHost[host]
+		nearLimit := limit > 0 && near(int64(n), int64(limit))
+		if !nearLimit && n < manyConnections {
+			continue
+		}
+		f := e.find(warning, "connections", s, "%s may leak connections: it has %d", host, n)
+		f.adviseAs(connectionLeak, adviceConnections)
+		f.host = host
+		if nearLimit {
+			f.Problem += fmt.Sprintf(", and maxClientCnxns is %d, at which new ones are refused", limit)
 		}
 	}
 	if s.atLimit && len(e.report.Findings) == before { // the whitelist may hide the connections or the limit
@@ -149,6 +154,7 @@ var refusalTexts = map[usage.RefusalKind]struct{ what, advice string }{
 
 // checkRefusals reports each kind of refusal once, on the server that had the latest. Anybody can cause one, so most are notes.
 func (e *exam) checkRefusals() {
+	aheadOfLeader := false
 	for _, kind := range slices.Backward(slices.Sorted(maps.Keys(refusalTexts))) { // AheadOfLeader first
 		var latest *server
 		var r usage.Refusal
@@ -160,9 +166,10 @@ func (e *exam) checkRefusals() {
 				latest, r = s, own
 			}
 		}
-		if latest == nil || kind == usage.AheadOfFollower && e.hasAdvice(refusalTexts[usage.AheadOfLeader].advice) {
+		if latest == nil || kind == usage.AheadOfFollower && aheadOfLeader {
 			continue
 		}
+		aheadOfLeader = aheadOfLeader || kind == usage.AheadOfLeader
 		level, age := note, latest.diag.Time.Sub(r.Time)
 		if kind == usage.AheadOfLeader && age < 10*time.Minute {
 			level = warning
@@ -185,7 +192,7 @@ func (e *exam) checkRefusals() {
 // explains reports whether f is the likely cause of a refusal.
 func (f Finding) explains(kind usage.RefusalKind, r usage.Refusal) bool {
 	if kind == usage.ConnectionLimit {
-		return f.Advice == adviceConnections && strings.HasPrefix(f.Problem, r.Addr+" ")
+		return f.kind == connectionLeak && f.host == r.Addr
 	}
-	return r.Detail == usage.HandshakeFailed && f.Advice == adviceRenew && f.Level == failure
+	return r.Detail == usage.HandshakeFailed && f.kind == certificateExpired && f.Level == failure
 }

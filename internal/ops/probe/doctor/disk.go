@@ -109,7 +109,7 @@ func (e *exam) checkFlush(s *server) {
 			advise("Free up disk space, remount the disk read-write, or replace it. Then start the server if it is down.")
 	case median > slowFlush:
 		e.find(warning, "disk", s, "the disk of %s is slow: a flush takes %v", s.cfg.DataLogDir, median.Round(time.Millisecond)).
-			advise(adviceSlowDisk)
+			adviseAs(slowDisk, adviceSlowDisk)
 	}
 }
 
@@ -154,8 +154,8 @@ func (e *exam) checkServerFlushes(s *server) {
 	if median, ok := s.metrics[`fsynctime{quantile="0.5"}`]; ok && median >= 0 { // NaN on an idle server
 		ms, which = median, "recent"
 	}
-	if n >= flushes && ms > float64(slowFlush.Milliseconds()) && (s.cfg == nil || !e.hasAdvice(adviceSlowDisk)) { // or checkFlush has reported it
+	if n >= flushes && ms > float64(slowFlush.Milliseconds()) && (s.cfg == nil || !e.hasKind(slowDisk)) { // or checkFlush has reported it
 		e.find(warning, "disk", s, "the log's disk is slow: the server's %s flushes took %.0f ms on average", which, ms).
-			advise(adviceSlowDisk)
+			adviseAs(slowDisk, adviceSlowDisk)
 	}
 }

@@ -108,12 +108,12 @@ func (e *exam) compareLists(members []*server) {
 	failback := e.hasError(nil, "lineage") && slices.ContainsFunc(members, func(s *server) bool {
 		return s.wasReplaced() || slices.ContainsFunc(members, s.survived)
 	})
-	if len(members) == 0 || failback || e.hasAdvice(adviceSplitBrain) { // their advice covers the lists
+	if len(members) == 0 || failback || e.hasKind(splitBrain) { // their advice covers the lists
 		return
 	}
-	advice := adviceMembers
+	kind, advice := listMismatch, adviceMembers
 	if len(e.withRole("leader")) > 1 { // equal lists would give up the writes of one side
-		advice = adviceTwoLeaders
+		kind, advice = twoLeaders, adviceTwoLeaders
 	}
 	agreeing := func(s *server) (n int) {
 		for _, other := range members {
@@ -126,7 +126,7 @@ func (e *exam) compareLists(members []*server) {
 	common := slices.MaxFunc(members, func(a, b *server) int { return agreeing(a) - agreeing(b) })
 	for _, s := range members {
 		if diff := e.differences(s.members(), common.members()); diff != "" {
-			e.find(failure, "members", s, "%s has a different membership: %s", common, diff).advise(advice)
+			e.find(failure, "members", s, "%s has a different membership: %s", common, diff).adviseAs(kind, advice)
 		}
 		if s.cfg == nil {
 			continue
@@ -165,7 +165,7 @@ func (e *exam) compareEpochs(members []*server) {
 	epoch := leaders[0].leaderEpoch()
 	for _, s := range leaders[1:] {
 		e.find(failure, "epochs", s, "two leaders: it leads at zxid %s, while %s leads at zxid %s", s.Zxid, leaders[0], leaders[0].Zxid).
-			advise(adviceTwoLeaders)
+			adviseAs(twoLeaders, adviceTwoLeaders)
 	}
 	for _, s := range members {
 		accepted := s.acceptedEpoch
@@ -204,7 +204,8 @@ func (e *exam) compareDigests(s *server, members []*server) {
 	switch {
 	case len(differ) >= agree && e.hasError(s, "lineage"): // that is the cause
 	case len(differ) >= agree:
-		e.find(failure, "digests", s, "its data differs from that of %s (digest mismatch)", strings.Join(differ, " and ")).advise(adviceDigests)
+		e.find(failure, "digests", s, "its data differs from that of %s (digest mismatch)", strings.Join(differ, " and ")).
+			adviseAs(digestMismatch, adviceDigests)
 	case agree > 1:
 		s.compared = true
 	case !s.compared && !s.wasRead && len(members) > 1 && s.failed["hash"] == nil && (s.Mode != "" || !s.up):

@@ -114,6 +114,7 @@ func TestLeaderThatServesNoClients(t *testing.T) {
 			e.Start()
 			e.Leader()
 			newClinic(t).finds(files(e))
+			newClinic(t).finds(e.Addr())
 		}
 	})
 }

@@ -150,9 +150,10 @@ func (e *exam) compareLineages(s *server, members []*server) {
 	}
 	survivor := slices.IndexFunc(members, func(o *server) bool { return o.survived(s) && isSurvivor(o) })
 	switch own := s.card(); {
-	case e.hasAdvice(adviceSplitBrain): // its recipe covers all members
+	case e.hasKind(splitBrain): // its recipe covers all members
 	case s.rival != "" && !s.staysOut():
-		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).advise(adviceSplitBrain)
+		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).
+			adviseAs(splitBrain, adviceSplitBrain)
 	case isSurvivor(s), survivor >= 0 && e.hasError(nil, "lineage"):
 	case s.staysOut():
 		e.reportConflict(s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: "+s.diag.Outside, s.diag.Remedy)
@@ -164,7 +165,7 @@ func (e *exam) compareLineages(s *server, members []*server) {
 		survivorID, _ := members[survivor].id()
 		text, steps := lineage.ExplainFailback(id, *own, survivorID, *members[survivor].card())
 		e.reportConflict(s, text, steps...)
-	case e.hasAdvice(adviceTwoLeaders): // unlike the recipes for a mismatch, that advice also corrects the server lists
+	case e.hasKind(twoLeaders): // unlike the recipes for a mismatch, that advice also corrects the server lists
 	case own != nil:
 		e.compareWithMajority(s, *own, members)
 	}

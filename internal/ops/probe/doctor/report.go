@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"paddock/internal/consensus/diag"
 )
 
 // A Report is the result of Examine.
@@ -35,8 +37,26 @@ type Finding struct {
 	Problem string `json:"problem"`
 	Advice  string `json:"advice"`
 
-	secondary bool // it sorts last within its level
+	kind      findingKind
+	reason    diag.ReasonKind // if it quotes the server's own reason
+	host      string          // of the clients, for connectionLeak
+	secondary bool            // it sorts last within its level
 }
+
+// A findingKind identifies a finding that later checks refer to. It is zero for the others.
+type findingKind int
+
+const (
+	splitBrain findingKind = iota + 1
+	twoLeaders
+	digestMismatch
+	listMismatch
+	serverStopped
+	serverMayBeLost // stopped, and the advice offers a recovery
+	certificateExpired
+	slowDisk
+	connectionLeak
+)
 
 // Unchecked names checks that lacked some or all of their facts.
 type Unchecked struct {
@@ -81,6 +101,8 @@ func (e *exam) find(level, check string, s *server, format string, args ...any) 
 
 func (f *Finding) advise(advice string) { f.Advice = advice }
 
+func (f *Finding) adviseAs(kind findingKind, advice string) { f.kind, f.Advice = kind, advice }
+
 // hasError reports whether one of the checks has found an error so far on s, or on any server if s is nil.
 func (e *exam) hasError(s *server, checks ...string) bool {
 	return slices.ContainsFunc(e.report.Findings, func(f Finding) bool {
@@ -88,9 +110,9 @@ func (e *exam) hasError(s *server, checks ...string) bool {
 	})
 }
 
-// hasAdvice reports whether an earlier finding has this advice, and so the same cause.
-func (e *exam) hasAdvice(advice string) bool {
-	return slices.ContainsFunc(e.report.Findings, func(f Finding) bool { return f.Advice == advice })
+// hasKind reports whether an earlier finding is of this kind.
+func (e *exam) hasKind(kind findingKind) bool {
+	return slices.ContainsFunc(e.report.Findings, func(f Finding) bool { return f.kind == kind })
 }
 
 func (e *exam) unchecked(s *server, reason string, checks ...string) {

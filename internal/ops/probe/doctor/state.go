@@ -44,7 +44,8 @@ func (s *server) downError() error {
 
 // checkState reports a server that does not serve, and the checks that lack an answer from it.
 func (e *exam) checkState(s *server) {
-	cause, remedy, hasRemedy := strings.Cut(s.notReady, ". ")
+	remedy := s.reason.remedy
+	sameFix := func(f Finding) bool { return f.reason == s.reason.kind && f.Advice == remedy+"." }
 	causes := e.noLeaderCauses(s)
 	switch {
 	case s.addr == "":
@@ -59,23 +60,26 @@ func (e *exam) checkState(s *server) {
 	case words.HungUp(s.failed["srvr"]):
 		e.reportHangUp(failure, s)
 	case !s.up:
-		e.find(failure, "server", s, "the server does not respond: %v", s.downError()).advise(adviceStart)
+		e.find(failure, "server", s, "the server does not respond: %v", s.downError()).
+			adviseAs(serverStopped, adviceStart)
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
 	case s.role() == "" && e.hasError(s, "myid", "addresses", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
-	case remedy == diag.RemedyQuorumSecurity && e.badQuorumCert: // likewise
+	case s.reason.kind == diag.QuorumSecurity && e.badQuorumCert: // likewise
 	case len(causes) > 0:
 		e.addSymptom(causes, s)
-	case hasRemedy && e.hasAdvice(remedy+"."): // another member has the same problem
-	case hasRemedy:
+	case slices.ContainsFunc(e.report.Findings, sameFix): // another member has the same problem
+	case remedy != "":
 		isUp := func(id int64) bool {
 			return slices.ContainsFunc(e.servers, func(o *server) bool { return o.up && hasID(id)(o) })
 		}
 		if s.diag != nil && s.members() != nil && s.members().Quorum(isUp) { // so it is not lost
 			remedy = strings.TrimSuffix(remedy, s.diag.LastResort)
 		}
-		e.find(failure, "server", s, "%s", cause).advise(s.withNames(remedy) + ".")
+		f := e.find(failure, "server", s, "%s", s.reason.cause)
+		f.reason = s.reason.kind
+		f.advise(s.withNames(remedy) + ".")
 	case s.role() == "" || s.Mode == "read-only":
 		e.find(failure, "server", s, "the server is running, but is not in sync with a leader").
 			advise("Fix the other findings, and check that a quorum (majority) of the voters is running. If an election is in progress, try again.")
@@ -131,10 +135,10 @@ func (e *exam) checkMetrics(s *server) {
 	m := s.metrics
 	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 && !e.agreesAgain(s) {
 		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
-			advise(adviceDigests)
+			adviseAs(digestMismatch, adviceDigests)
 	}
-	splitBrain := (s.rival != "" && !e.skips("lineage")) || (len(e.withRole("leader")) > 1 && !e.skips("epochs"))
-	explained := splitBrain || e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
+	isSplit := (s.rival != "" && !e.skips("lineage")) || (len(e.withRole("leader")) > 1 && !e.skips("epochs"))
+	explained := isSplit || e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
 	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 && !explained {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
 			advise("Start the missing members. If they are running, paddock status on their hosts shows why they have not joined.")

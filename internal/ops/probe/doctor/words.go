@@ -24,6 +24,7 @@ type live struct {
 	words.Srvr // its Mode is "" while the server serves no clients
 	up         bool
 	notReady   string
+	reason     reason
 	rival      string // the member's alarm about a second ensemble, or ""
 
 	liveID         int64
@@ -41,6 +42,13 @@ type live struct {
 	chain    []*x509.Certificate
 }
 
+// reason is why a server is not ready. Diagnoses depend on its kind; its texts are for display.
+type reason struct {
+	kind          diag.ReasonKind // "" for Apache ZooKeeper, and before 0.6.0
+	tlsFails      bool            // with another voter
+	cause, remedy string
+}
+
 type client struct {
 	diag.ClientFacts
 	session string // only from cons
@@ -48,6 +56,9 @@ type client struct {
 
 // role is like Mode, but includes a leader with leaderServes=no.
 func (l *live) role() string {
+	if l.reason.kind == diag.LeaderOnly {
+		return "leader"
+	}
 	if l.diag != nil {
 		return cmp.Or(l.Mode, l.diag.Role)
 	}

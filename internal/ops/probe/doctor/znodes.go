@@ -23,7 +23,8 @@ func (e *exam) compareZnodes(trial, voter *server) {
 	path, differs := errors.AsType[differingZnode](err)
 	switch {
 	case differs:
-		e.find(failure, "digests", voter, "its znode %s differs from that of %s", string(path), trial).advise(adviceDigests)
+		e.find(failure, "digests", voter, "its znode %s differs from that of %s", string(path), trial).
+			adviseAs(digestMismatch, adviceDigests)
 	case err != nil:
 		e.unchecked(voter, "its znodes could not be compared: "+err.Error(), "digests")
 	case closed > 0:
