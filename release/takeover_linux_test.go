@@ -368,7 +368,7 @@ func TestNoAdviceLeadsToAnEmptyTree(t *testing.T) {
 			r.install(t, "deb")
 			said := r.refusal(t, "")
 			contains(t, said, tc.words)
-			if strings.Contains(said, "Run this") {
+			if strings.Contains(said, "Fix this") {
 				t.Errorf("the advice leads to an empty tree:\n%s", said)
 			}
 			r.shell(t, tc.remedy+"; "+switchUnit)
@@ -388,18 +388,27 @@ func TestFilesOfRootAreRefusedBeforeTheStop(t *testing.T) {
 			r.install(t, format)
 			r.shell(t, "test -e "+guardFile+"; chown -R zookeeper /srv/[dl]")
 			for spoil, remedy := range map[string]string{
-				"chown root /srv/d":                   `chown zookeeper "/srv/d"`,
-				"chown root /srv/d/version-2":         `chown -RH zookeeper "/srv/d/version-2"`,
-				"chown root /srv/l/version-2/log.1":   `chown -RH zookeeper "/srv/l/version-2"`,
-				"install -m 600 /srv/key /srv/d/myid": `chown zookeeper "/srv/d/myid"`,
-				"chmod 600 /srv/key":                  `chown zookeeper "/srv/key"`,
-				"chmod 600 /srv/jaas":                 `chown zookeeper "/srv/jaas"`,
-				"chmod 600 /opt/zk/conf/zoo.cfg":      `chown zookeeper "/opt/zk/conf/zoo.cfg"`,
-				"chmod 700 /opt/zk":                   `chmod o+x "/opt/zk"`,
+				"chown root /srv/d":                   `chown -h zookeeper "/srv/d"`,
+				"chown root /srv/d/version-2":         `chown -hR zookeeper "/srv/d/version-2"`,
+				"chown root /srv/l/version-2/log.1":   `chown -hR zookeeper "/srv/l/version-2"`,
+				"install -m 600 /srv/key /srv/d/myid": `chown -h zookeeper "/srv/d/myid"`,
 			} {
 				r.shell(t, spoil)
 				contains(t, r.refusal(t, ""), remedy)
 				r.shell(t, remedy)
+			}
+			for _, tc := range []struct{ spoil, advice, undo string }{
+				{"chmod 600 /srv/key", `setfacl -P -m u:zookeeper:r "/srv/key"`, "chmod 644 /srv/key"},
+				{"chmod 600 /srv/jaas", `setfacl -P -m u:zookeeper:r "/srv/jaas"`, "chmod 644 /srv/jaas"},
+				{"chmod 600 /opt/zk/conf/zoo.cfg", `u:zookeeper:r "/opt/zk/conf/zoo.cfg"`, "chmod 644 /opt/zk/conf/zoo.cfg"},
+				{"chmod 700 /opt/zk", `# zookeeper cannot enter "/opt/zk" (owner root, mode 700)`, "chmod 755 /opt/zk"},
+				{"mkdir /srv/d/mysql; chown root /srv/d", `# zookeeper cannot write "/srv/d" (owner root`, "chown zookeeper /srv/d"},
+				{"cd /srv; mv l/version-2 v; chown root v; ln -s /srv/v l/version-2",
+					`# zookeeper cannot write "/srv/l/version-2" (owner root`, "chown zookeeper /srv/v"},
+			} {
+				r.shell(t, tc.spoil)
+				contains(t, r.refusal(t, ""), tc.advice)
+				r.shell(t, tc.undo)
 			}
 			r.shell(t, "chown root:daemon /srv/key; chmod 640 /srv/key; "+switchUnit+"; grep '^stop.* zookeeper.service' /calls")
 		})

@@ -100,7 +100,7 @@ func TestRootLeavesNoTrap(t *testing.T) {
 	}
 
 	h.giveAll("home/out/chains", 0) // as after sudo cp
-	h.run(serversUser, writingCommands[1], 1, "out/chains belongs to user 0: run chown -R 54321 out")
+	h.run(serversUser, writingCommands[1], 1, "out/chains belongs to user 0 and has mode 07")
 }
 
 func TestRootLeavesNoTrapInAGroupsTarget(t *testing.T) {

@@ -284,7 +284,31 @@ inputs() {
 	} | while read -r file; do if [ -f "$file" ]; then echo "$file"; fi; done
 }
 
-# denied prints the commands that give paddock's user the access that it lacks.
+# access_advice USER NEED PATH prints a command for root that gives the access. It prints only a comment for a shared
+# directory, and for a path that has a symbolic link or that a shell would expand.
+access_advice() {
+	case $2 in enter | create | read | write) ;; *) echo "# $2 $3" && return ;; esac # an error of chroot
+	fix=
+	case $2:$3 in
+	*[\"\$\`\\!]*) ;;
+	create:/*) fix="install -d -o $1" ;;
+	write:/*/version-2) fix="chown -hR $1" ;;
+	read:/*/myid) fix="chown -h $1" ;;
+	read:/*) fix="setfacl -P -m u:$1:r" ;;
+	write:/*)
+		foreign=$(find "$3" -mindepth 1 -maxdepth 1 ! -name version-2 ! -name myid ! -name lost+found 2>&1 || :)
+		[ -n "$foreign" ] || fix="chown -h $1"
+		;;
+	esac
+	if [ -n "$fix" ] && [ "$(realpath -m -- "$3")" = "$(realpath -ms -- "$3")" ]; then
+		echo "$fix \"$3\""
+	else
+		facts=$(stat -Lc 'owner %U, mode %a' -- "$3" 2>/dev/null || echo missing)
+		printf '# %s cannot %s "%s" (%s). It may be shared or behind a link: check before you change it.\n' "$@" "$facts"
+	fi
+}
+
+# denied prints how to give paddock's user the access that it lacks.
 denied() {
 	user=$(setting paddock.service User)
 	user=${user:-root}
@@ -298,7 +322,11 @@ denied() {
 			if [ -e "$dir" ]; then echo "w $dir"; else echo "new $dir"; fi
 			for file in "$dir/version-2" "$dir"/version-2/*; do
 				if [ -e "$file" ]; then
-					case ${file##*/} in version-2 | log.*) echo "w $file" ;; *) echo "r $file" ;; esac
+					case ${file##*/} in
+					*[!A-Za-z0-9._-]*) ;; # not a server's file, and echo could turn its name into another path
+					version-2 | log.*) echo "w $file" ;;
+					*) echo "r $file" ;;
+					esac
 				fi
 			done
 		done
@@ -307,16 +335,16 @@ denied() {
 			above=$path
 			while [ -n "$above" ] && [ ! -e "$above" ]; do above=${above%/*}; done
 			if [ "$above" != "$path" ] && [ ! -x "$above/" ]; then
-				echo "chmod o+x \"$above\""
+				echo "enter $above"
 			elif [ "$need" = new ]; then
-				[ -w "$above/" ] || echo "install -d -o $0 \"$path\""
+				[ -w "$above/" ] || echo "create $path"
 			elif [ ! -r "$path" ] || { [ "$need" = w ] && [ ! -w "$path" ]; }; then
 				case $path in
-				*/version-2 | */version-2/*) echo "chown -RH $0 \"${path%/version-2*}/version-2\"" ;;
-				*) echo "chown $0 \"$path\"" ;;
+				*/version-2 | */version-2/*) echo "write ${path%/version-2*}/version-2" ;;
+				*) if [ "$need" = w ]; then echo "write $path"; else echo "read $path"; fi ;;
 				esac
 			fi
-		done' "$user" 2>&1 | sort -u | sed 's/^/  /'
+		done' 2>&1 | sort -u | while read -r need path; do access_advice "$user" "$need" "$path"; done | sed 's/^/  /'
 }
 
 say() { [ -z "$2" ] || printf '%s\n' "$@"; }
@@ -372,7 +400,7 @@ obstacles() {
 		"Set PADDOCK_CONFIG in /etc/default/paddock to that server's file." \
 		"If it is a second server, or you have moved its configuration, add the line \"# checked PATH\" there, with the path above."
 	# A directory that is made or handed over on this advice would hide the lack of data.
-	hollow "$1" | grep . || say "paddock's user cannot use the server's files. Run this, and try again:" "$(denied)"
+	hollow "$1" | grep . || say "paddock's user cannot use the server's files. Fix this (setfacl is in the package acl), and try again:" "$(denied)"
 }
 
 # is_installed PACKAGE reports whether dpkg has anything of it left to purge.

@@ -44,6 +44,7 @@ func adviseUser(denial error, dir string) error {
 	if err != nil || user == "0" {
 		user = "root"
 	}
-	return fmt.Errorf(`%w; run "chown -R %d DIRECTORY" on the host, or give the container the directory's user, `+
-		`as with "user: %s" in Compose or runAsUser in Kubernetes`, denial, os.Getuid(), user)
+	return fmt.Errorf(`%w; run "chown -hR %d DIRECTORY" on the host if only this server keeps files there, `+
+		`or give the container the directory's user, as with "user: %s" in Compose or runAsUser in Kubernetes`,
+		denial, os.Getuid(), user)
 }

@@ -6,4 +6,4 @@ package secret
 
 import "io/fs"
 
-func throughGroup(fs.FileInfo) bool { return false }
+func throughGroup(fs.FileInfo, int) bool { return false }

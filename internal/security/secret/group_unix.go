@@ -6,14 +6,12 @@ package secret
 
 import (
 	"io/fs"
-	"os"
-	"slices"
 	"syscall"
 )
 
-// throughGroup reports whether this process is in a file's group, and is not its owner.
-func throughGroup(info fs.FileInfo) bool {
+// throughGroup reports whether this process may depend on the group's bits of a file's mode, which are also the
+// mask of its ACL. Root and the owner never do.
+func throughGroup(info fs.FileInfo, uid int) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
-	groups, _ := os.Getgroups() // without them, the caller warns
-	return ok && int(stat.Uid) != os.Geteuid() && slices.Contains(append(groups, os.Getegid()), int(stat.Gid))
+	return ok && uid != 0 && int(stat.Uid) != uid
 }

@@ -6,7 +6,6 @@ package secret
 
 import (
 	"io/fs"
-	"os"
 	"syscall"
 	"testing"
 )
@@ -19,10 +18,12 @@ type owned struct {
 func (o owned) Sys() any { return &syscall.Stat_t{Uid: uint32(o.uid), Gid: uint32(o.gid)} }
 
 func TestFilesThatAGroupGives(t *testing.T) {
-	uid, gid := os.Geteuid(), os.Getegid()
-	for file, want := range map[owned]bool{{uid: uid + 1, gid: gid}: true, {uid: uid, gid: gid}: false, {uid: uid + 1, gid: 54321}: false} {
-		if throughGroup(file) != want {
-			t.Errorf("%+v: want %v", file, want)
+	for _, tc := range []struct {
+		owner, process int
+		want           bool
+	}{{0, 1000, true}, {1234, 1000, true}, {1000, 1000, false}, {1234, 0, false}} {
+		if got := throughGroup(owned{uid: tc.owner, gid: 54321}, tc.process); got != tc.want {
+			t.Errorf("%+v: got %v", tc, got)
 		}
 	}
 }

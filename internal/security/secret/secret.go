@@ -25,14 +25,16 @@ func Equal(a, b string) bool {
 // Warn logs a warning if users other than its owner may read or write the file
 // at path. It follows symbolic links. It ignores a file that is missing, since
 // the code that reads the file reports that, and Windows, which has no modes.
-// The group may read another user's file if this process is in it: that is how
-// root, and Kubernetes with fsGroup, give a file to a service.
+// The group may read another user's file: that is how root, an ACL, and
+// Kubernetes with fsGroup give a file to a service. The warning advises no mode,
+// because 0600 would lock that service out.
 func Warn(log *slog.Logger, path string) {
 	info, err := os.Stat(path)
 	if err != nil || runtime.GOOS == "windows" || !info.Mode().IsRegular() {
 		return
 	}
-	if mode := info.Mode().Perm(); mode&0o026 != 0 || mode&0o040 != 0 && !throughGroup(info) {
-		log.Warn("a file with secrets is open to other users: set its mode to 0600", "file", path, "mode", fmt.Sprintf("%04o", mode))
+	if mode := info.Mode().Perm(); mode&0o026 != 0 || mode&0o040 != 0 && !throughGroup(info, os.Geteuid()) {
+		log.Warn("a file with secrets is open to other users: restrict it to its owner and the user that paddock runs as",
+			"file", path, "mode", fmt.Sprintf("%04o", mode))
 	}
 }

@@ -92,24 +92,24 @@ func (w Writer) CheckUser() error {
 	return fmt.Errorf("%s belongs to user %d", w.Like, like.Uid)
 }
 
-// Explain adds the way out to an error about another user's file in a directory of this user, as "sudo cp" leaves one.
+// Explain adds the owner and mode to an error about another user's file in a directory of this user, as "sudo cp"
+// leaves one. It advises no command, because the file may be a link or another program's.
 func Explain(err error) error {
 	refused, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(refused, fs.ErrPermission) {
 		return err
 	}
-	foreign, foreignUser := "", uint32(0)
+	foreign := ""
 	for name := filepath.Clean(refused.Path); name != filepath.Dir(name); name = filepath.Dir(name) {
 		var stat unix.Stat_t
 		switch {
 		case unix.Stat(name, &stat) != nil:
 		case int(stat.Uid) != os.Geteuid():
-			foreign, foreignUser = name, stat.Uid
+			foreign = name
 		case foreign == "":
 			return err
 		default:
-			return fmt.Errorf("%w (%s belongs to user %d: run chown -R %d %s as root)",
-				err, foreign, foreignUser, stat.Uid, name)
+			return fmt.Errorf("%w (%s)", err, Describe(foreign))
 		}
 	}
 	return err

@@ -45,5 +45,6 @@ func (u User) lacks(path string, fileRights, dirRights uint32) bool {
 		return unix.Access(path, rights) != nil
 	}
 	_, err := unix.Getxattr(path, "system.posix_acl_access", nil)
-	return err != nil
+	mask := uint32(stat.Mode) >> 3 // with an ACL, the group's bits limit every entry
+	return err != nil || mask&rights != rights
 }

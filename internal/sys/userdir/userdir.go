@@ -93,3 +93,16 @@ func trimSlashes(name string) string {
 	}
 	return name
 }
+
+// Describe states the owner and mode of a file, and its real path if a symbolic link leads there.
+func Describe(path string) string {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err.Error()
+	}
+	name := path
+	if target, err := filepath.EvalSymlinks(path); err == nil && target != filepath.Clean(path) {
+		name += " resolves to " + target + ", which"
+	}
+	return fmt.Sprintf("%s belongs to user %d and has mode %04o", name, Owner(path).UID, info.Mode().Perm())
+}

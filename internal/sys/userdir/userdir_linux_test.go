@@ -292,3 +292,24 @@ func TestErrorsAreThoseOfOS(t *testing.T) {
 		}
 	}
 }
+
+func TestACLGrantsNoMoreThanItsMask(t *testing.T) {
+	const acl = "\x02\x00\x00\x00" + // the version, then each entry's tag, permissions and id
+		"\x01\x00\x06\x00\xff\xff\xff\xff" + // user::rw
+		"\x02\x00\x04\x00\x39\x30\x00\x00" + // user:12345:r
+		"\x04\x00\x00\x00\xff\xff\xff\xff" + // group::
+		"\x10\x00\x04\x00\xff\xff\xff\xff" + // mask::r
+		"\x20\x00\x00\x00\xff\xff\xff\xff" // other::
+	file := t.TempDir() + "/key"
+	must(t, os.WriteFile(file, nil, 0o600))
+	err := unix.Setxattr(file, "system.posix_acl_access", []byte(acl), 0)
+	if err != nil {
+		t.Skip("needs a file system with ACLs: ", err)
+	}
+	for mode, want := range map[os.FileMode]bool{0o640: false, 0o600: true} {
+		must(t, os.Chmod(file, mode))
+		if got := (User{12345, 12345}).CannotRead(file); got != want {
+			t.Errorf("mode %v: CannotRead is %v, want %v", mode, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ package doctor
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -20,15 +21,15 @@ func TestRootSeesWhatTheServerCannotAccess(t *testing.T) {
 	ca := certtest.NewCA(t)
 	keys := ca.Keys("ssl.", ca.Issue("own", certtest.Hosts("zk1")))
 	for path, tc := range map[string]struct{ finding, advice string }{
-		"zoo.cfg":                {"config .* cannot access", "chown 65534 @/zoo.cfg\n"},
-		"paddock.lock":           {"config .* cannot access", "chown 65534 @/paddock.lock\n"},
+		"zoo.cfg":                {"config .* cannot access", "setfacl -P -m u:65534:r @/zoo.cfg\n"},
+		"paddock.lock":           {"config .* cannot access", "chown -hR 65534 @/paddock.lock\n"},
 		"version-2/notes":        {"server .* does not respond", "systemctl start paddock"},
-		"myid":                   {"config .* cannot access", "chown 65534 @/myid\n"},
-		"tls/key":                {"certificates .* cannot access", "chown 65534 @/tls/key\n"},
-		"tls":                    {"certificates .* cannot access", "setfacl -m u:65534:rX @/tls\n"},
+		"myid":                   {"config .* cannot access", "chown -hR 65534 @/myid\n"},
+		"tls/key":                {"certificates .* cannot access", "setfacl -P -m u:65534:r @/tls/key\n"},
+		"tls":                    {"certificates .* cannot access", "@/tls belongs to user 0 and has mode 0700"},
 		"log":                    {"config .* cannot write its log", "Set log.file"},
-		"version-2/currentEpoch": {"disk .* cannot read currentEpoch", "chown -RH 65534 @/version-2\n"},
-		"txlog":                  {"disk .* cannot access", "chown -RH 65534 @/txlog\n"},
+		"version-2/currentEpoch": {"disk .* cannot read currentEpoch", "chown -hR 65534 @/version-2\n"},
+		"txlog":                  {"disk .* cannot access", "@/txlog belongs to user 0 and has mode 0700"},
 	} {
 		t.Run(path, func(t *testing.T) {
 			dir := t.TempDir()
@@ -68,5 +69,50 @@ func TestAdviceForUnmountedLogDisk(t *testing.T) {
 	must(t, err)
 	if len(r.Findings) == 0 || !strings.Contains(r.Findings[0].Advice, "mount") || strings.Contains(r.Findings[0].Advice, "mkdir") {
 		t.Errorf("got %+v, want advice to mount the disk and create nothing", r.Findings)
+	}
+}
+
+// This test must not be parallel either.
+func TestCommandsSpareLinksAndSharedDirectories(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	const root, nobody = 0, 65534
+	const owned = "chown 65534 home/data; "
+	const linkedLog = owned + "mkdir -p archive/log; chown 65534 archive/log; chmod 700 archive; " +
+		"ln -s $PWD/archive/log live; echo dataLogDir=$PWD/live >>zoo.cfg"
+	for name, tc := range map[string]struct {
+		caller      int
+		setup, want string
+	}{
+		"link": {root, owned + "mkdir etc; ln -s ../../etc home/data/version-2",
+			"version-2 resolves to @/etc, which belongs to user 0 and has mode 0755"},
+		"link above": {root, owned + "mkdir home/data/version-2; mv home real; ln -s real home",
+			"resolves to @/real/data/version-2, which belongs to user 0"},
+		"shared":           {nobody, "mkdir home/data/mysql", "@/home/data belongs to user 0 and has mode 0755"},
+		"shared with data": {nobody, "mkdir home/data/mysql home/data/version-2", "run: chown -hR 65534 @/home/data/version-2\n"},
+		"exclusive":        {nobody, "mkdir home/data/version-2", "start it. As root, run: chown -hR 65534 @/home/data\n"},
+		"missing":          {nobody, "rmdir home/data", "run: mkdir -p @/home/data && chown -h 65534 @/home/data\n"},
+		"closed parent":    {nobody, owned + "chmod 700 home", "@/home belongs to user 0 and has mode 0700"},
+		"above a target":   {nobody, linkedLog, "@/archive belongs to user 0 and has mode 0700"},
+		"the same as root": {root, linkedLog, "@/archive belongs to user 0 and has mode 0700"},
+		"unknown user":     {root, ":", "Start each .* @/home/data belongs to user 0 and has mode 0755"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			write(t, dir+"/zoo.cfg", "clientPort=2181\nadmin.operatorsOnly=true\ndataDir="+dir+"/home/data\n")
+			setup := exec.Command("sh", "-ec", "umask 022; chmod 755 . ..; mkdir -p home/data; "+tc.setup)
+			setup.Dir = dir
+			must(t, setup.Run())
+			must(t, syscall.Seteuid(tc.caller))
+			defer func() { must(t, syscall.Seteuid(root)) }()
+			c := offline(t)
+			c.Skip = nil
+			text := c.finds(dir+"/zoo.cfg", "error")
+			has(t, text, strings.ReplaceAll(tc.want, "@", dir))
+			if got, want := strings.Count(text, "run: "), strings.Count(tc.want, "run: "); got != want {
+				t.Errorf("got %d commands, want %d:\n%s", got, want, text)
+			}
+		})
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -92,15 +93,14 @@ func (e *exam) checkFlush(s *server) {
 		e.unchecked(s, "fsync latency was not measured, because disk space is too low", "disk")
 		return
 	}
-	uid := s.user().UID
-	mayBeServerUser := uid == 0 || uid == os.Geteuid() || s.serviceUID() == os.Geteuid() || s.container != nil
+	mayBeServerUser := s.user().UID == os.Geteuid() || s.container != nil
 	switch median, err := e.measureFlush(dir); {
 	case errors.Is(err, fs.ErrPermission) && s.isStopped() && mayBeServerUser:
-		advice := fmt.Sprintf("If the server runs as this user, run as root: chown -RH %d %s && chmod u+rwx %[2]s", os.Geteuid(), shellQuote(dir))
+		advice := userdir.Describe(dir) + ". The server's user needs write access."
 		if dir != datadir.Files(s.cfg.DataLogDir) { // creating version-2 could hide that the logs are missing
-			advice = "If the server had data there, mount its disk. If it is new, make its user the owner of " + s.cfg.DataLogDir + "."
+			advice = adviceUnmounted + advice
 		}
-		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).advise(s.onHost(advice))
+		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).advise(s.qualify(advice))
 		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, "this user cannot write to "+dir+" (the server's user must): "+s.permissionHint(), "disk")

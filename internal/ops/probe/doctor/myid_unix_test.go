@@ -40,7 +40,7 @@ func TestUnwritableDataDirectory(t *testing.T) {
 		const nobody = 65534
 		must(t, os.Chown(dir, nobody, nobody))
 		must(t, os.Chmod(filepath.Dir(dir), 0o755))
-		has(t, c.finds(file, `error disk .* the server's user \(uid 65534\) cannot write`), "chown -RH 65534 "+files)
+		has(t, c.finds(file, `error disk .* the server's user \(uid 65534\) cannot write`), "chown -hR 65534 "+files)
 		must(t, os.Chown(files, nobody, nobody))
 		must(t, syscall.Seteuid(nobody))
 		defer func() { must(t, syscall.Seteuid(0)) }()

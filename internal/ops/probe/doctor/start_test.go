@@ -59,5 +59,5 @@ func TestOpenJAASFileIsANote(t *testing.T) {
 	write(t, file, `Server { a required user_bob="hush"; };`)
 	write(t, filepath.Join(dir, "krb5.conf"), "")
 	must(t, os.Chmod(file, 0o644))
-	offline(t).finds(writeConfig(t, dir, strings.ReplaceAll(withJAAS, "DIR", dir)), fmt.Sprintf("note config .*0600; file=%s", file))
+	offline(t).finds(writeConfig(t, dir, strings.ReplaceAll(withJAAS, "DIR", dir)), fmt.Sprintf("note config .*open to other users.*; file=%s", file))
 }

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/sys/userdir"
 	"paddock/proto"
 )
 
@@ -60,8 +62,12 @@ func (e *exam) checkState(s *server) {
 	case words.HungUp(s.failed["srvr"]):
 		e.reportHangUp(failure, s)
 	case !s.up:
+		advice := adviceStart
+		if s.cfg != nil && os.Geteuid() == 0 && s.user().UID == 0 { // no permission was checked
+			advice += " Unless it runs as root, note that " + userdir.Describe(e.existing(s.cfg.DataDir)) + "."
+		}
 		e.find(failure, "server", s, "the server does not respond: %v", s.downError()).
-			adviseAs(serverStopped, adviceStart)
+			adviseAs(serverStopped, advice)
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"paddock/internal/config"
+	"paddock/internal/sys/userdir"
+	"paddock/internal/sys/vfs"
+)
+
+const adviceUnmounted = "If the server had data there, mount its disk. Continue only if the server is new. "
+
+// accessAdvice says how to give the server's user access to path. Root pastes its commands, so there is none for a
+// shared directory, or for a path through a symbolic link, which that user may have made.
+func (e *exam) accessAdvice(s *server, path string) string {
+	uid, path := s.user().UID, vfs.Abs(path)
+	existing := e.existing(path)
+	target, _ := filepath.EvalSymlinks(existing) // "" after an error
+	info, err := os.Lstat(existing)
+	switch {
+	case err != nil || target != existing:
+	case existing != path:
+		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", shellQuote(path), uid)
+	case e.isExclusive(s, path):
+		return fmt.Sprintf("As root, run: chown -hR %d %s", uid, shellQuote(path))
+	case info.Mode().IsRegular(): // other programs may depend on its owner
+		return fmt.Sprintf("As root, install the acl package and run: setfacl -P -m u:%d:r %s", uid, shellQuote(path))
+	}
+	return userdir.Describe(existing) + ". Check what else uses it before you change that, or use another path."
+}
+
+// ownName matches the entries of a data directory that no other program uses.
+var ownName = regexp.MustCompile(`^(version-2|myid|initialize|paddock(\.inner)?\.lock|\.paddock\..*|lost\+found)$`)
+
+// isExclusive reports whether path is the server's own entry in a data directory, or a data directory with no others.
+func (e *exam) isExclusive(s *server, path string) bool {
+	isDataDir := func(dir string) bool {
+		return config.SameFile(dir, s.dataDir()) || (s.cfg != nil && config.SameFile(dir, s.cfg.DataLogDir))
+	}
+	if !isDataDir(path) {
+		return isDataDir(filepath.Dir(path)) && ownName.MatchString(filepath.Base(path))
+	}
+	list, err := os.ReadDir(path)
+	return err == nil && !slices.ContainsFunc(list, func(f os.DirEntry) bool { return !ownName.MatchString(f.Name()) })
+}
+
+// qualify says when and where advice on permissions applies.
+func (s *server) qualify(advice string) string {
+	if s.container != nil { // its image may lack the commands
+		return "Do this on the container's host, with the volume's path there. " + advice
+	}
+	if userdir.Owner(s.dataDir()).UID == 0 {
+		return "This assumes that the server runs as your user; if not, change nothing and start it. " + advice
+	}
+	return advice
+}
+
+func shellQuote(path string) string {
+	quoted, _ := syntax.Quote(path, syntax.LangBash) // it fails only for a NUL, which no path has
+	return quoted
+}
