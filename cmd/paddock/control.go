@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/probe/words"
@@ -133,7 +134,7 @@ func modeCommand() *cobra.Command {
 			}
 			if errors.Is(err, words.ErrNotServing) {
 				if reason, _ := client.Redy(cmd.Context(), addr); reason != "" { // Apache's server gives none
-					err = fmt.Errorf("%w: %s", err, reason)
+					err = fmt.Errorf("%w: %s", err, output.Printable(reason))
 				}
 			}
 			// Status covers a closed port. Another cause, such as a certificate, needs a line.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
 	"paddock/internal/data/datadir"
@@ -98,7 +99,7 @@ func whatItKnows(ctx context.Context, addr string) string {
 		return "\nbut it serves as " + status.Mode + ", so its ensemble has a quorum: " +
 			"check with paddock status that a recovery is needed"
 	case words.NotReady:
-		return "\nthe server says: " + status.Reason
+		return "\nthe server says: " + output.Printable(status.Reason)
 	}
 	return ""
 }

@@ -41,6 +41,7 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 				all = ask.Status(context.WithoutCancel(cmd.Context()), addrs) // Ctrl-C must not make servers look down
 			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
+			output.WarnOfStandalones(cmd.ErrOrStderr(), all)
 			if err == nil && slices.ContainsFunc(all, notReady) {
 				return errors.New("") // the lines say why
 			}

@@ -29,6 +29,7 @@ func TestStatusOfServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
+	second := servertest.Start(t, servertest.Options{}).Addr()
 	keys := "--tls-keystore=" + ca.Issue("operator").KeyStore(certtest.PEM)
 	ready := single + ` +ready +standalone +0x0\n` // the zxid stays, so no run has opened a session
 	for _, tt := range []struct {
@@ -41,6 +42,7 @@ func TestStatusOfServers(t *testing.T) {
 		{"TLS", []string{keys, "--tls-truststore", ca.TrustStore(certtest.PEM), single}, 0, ready},
 		{"TLS without the authority", []string{keys, single}, 1, `.* down .*TLS: .*\n`},
 		{"several", []string{e.Addr(1, 2), single}, 1, e.Addr(1) + ` +not-ready .*\n` + e.Addr(2) + ` +down .*\n` + ready},
+		{"two standalone servers", []string{single, second}, 0, ready + `.* ready .*\npaddock: warning: .*` + second + `\n`},
 		{"silent", []string{"--timeout=300ms", silent.Addr().String()}, 1, `.* down .*(no answer within 300ms|timeout)\n`},
 		{"wait times out", []string{"--wait=300ms", e.Addr(1)}, 1, `.* not-ready .*\n`},
 		{"bad wait", []string{"--wait=soon", single}, 2, `paddock: .*\n`},

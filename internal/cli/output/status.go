@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -19,6 +20,9 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 	for _, s := range all {
 		if !asJSON {
 			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), cmp.Or(s.Reason, s.Warning)}
+			for i, cell := range cells {
+				cells[i] = Printable(cell)
+			}
 			fmt.Fprintln(table, strings.TrimSpace(strings.Join(cells, "\t")))
 		} else if err := json.NewEncoder(w).Encode(s); err != nil {
 			return err
@@ -27,11 +31,27 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 	return table.Flush()
 }
 
+// WarnOfStandalones warns if several of the servers are standalone, which is a mistake in a connect string.
+func WarnOfStandalones(w io.Writer, all []words.Status) {
+	var addrs []string
+	for _, s := range all {
+		if s.Mode == "standalone" && !slices.Contains(addrs, s.Addr) {
+			addrs = append(addrs, s.Addr)
+		}
+	}
+	if len(addrs) > 1 {
+		fmt.Fprintln(w, "paddock: warning: standalone servers share no data:", strings.Join(addrs, ", "))
+	}
+}
+
+// Printable replaces the control characters in a server's text.
+func Printable(text string) string { return strings.Map(printable, text) }
+
 // HandOver writes one line. As text it is the answer of the old leader.
 func HandOver(w io.Writer, h words.HandOver, asJSON bool) error {
 	if asJSON {
 		return json.NewEncoder(w).Encode(h)
 	}
-	_, err := fmt.Fprintln(w, h.Answer)
+	_, err := fmt.Fprintln(w, Printable(h.Answer))
 	return err
 }

@@ -29,6 +29,7 @@ const (
 	FailedLogin     RefusalKind = "login"
 	ConnectionLimit RefusalKind = "connection_limit"
 	HardQuota       RefusalKind = "hard_quota"
+	SessionTimeout  RefusalKind = "session_timeout" // of a client that was still connected
 )
 
 // HandshakeFailed is the detail of a FailedLogin at the TLS layer.

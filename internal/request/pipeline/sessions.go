@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paddock/internal/data/session"
+	"paddock/internal/observe/usage"
 	"paddock/proto"
 )
 
@@ -14,7 +15,18 @@ func (p *Pipeline) endSession(s *session.Session) {
 	p.counts.SessionsClosed.Add(1)
 	p.sessions.Remove(s.ID())
 	if c, ok := s.Owner().(*Client); ok {
+		c.recordTimeout(s)
 		c.revoke()
+	}
+}
+
+// recordTimeout records for the doctor if the client, which is about to be disconnected, has let its session time out.
+func (c *Client) recordTimeout(s *session.Session) {
+	// Each server rounds deadlines up to its own ticks, so the leader's can come before a learner's.
+	rounding := min(c.srv.opt.Tick, c.timeout()/2)
+	isDue := s.Deadline() <= (c.srv.now() + rounding).Milliseconds()
+	if isDue && !c.revoked.Load() {
+		c.RecordRefusal(usage.SessionTimeout, "its timeout is "+c.timeout().String())
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// throughGroup reports whether this process may depend on the group's bits of a file's mode, which are also the
+// throughGroup reports whether a process of uid may depend on the group's bits of a file's mode, which are also the
 // mask of its ACL. Root and the owner never do.
 func throughGroup(info fs.FileInfo, uid int) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)

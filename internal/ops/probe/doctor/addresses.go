@@ -86,7 +86,11 @@ func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
 		ports = append(ports, portsOf(m)...)
 		switch reach, host := e.reach(s, m), m.Addrs[0].Host; {
 		case reach == quorum.Nowhere && m.ID == id:
-			e.find(warning, "addresses", s, "its own line %s has the address %s, which other servers may receive and cannot dial",
+			level := warning
+			if e.allArePaddock(members) {
+				level = note
+			}
+			e.find(level, "addresses", s, "its own line %s has the address %s, which other servers may receive and cannot dial",
 				label(id), host).advise(advice)
 		case m.ID == id && (s.cfg == nil || s.cfg.Ensemble.ListenOnAllIPs): // it may listen elsewhere too
 		case reach != quorum.Network && spread:
@@ -94,6 +98,12 @@ func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
 		}
 	}
 	e.checkClashes(s, ports)
+}
+
+// allArePaddock reports whether every member is known to be a running paddock server.
+func (e *exam) allArePaddock(members *quorum.Config) bool {
+	mayBeApache := func(s *server) bool { return !s.Paddock }
+	return len(e.servers) >= len(members.Members) && !slices.ContainsFunc(e.servers, mayBeApache)
 }
 
 // reach is m.Reach, but on s's machine it also knows the names of loopback addresses.
@@ -213,7 +223,7 @@ func (e *exam) checkPeers(s *server) {
 		if err != nil {
 			f := e.find(failure, "peers", s, "%s is unreachable: %v", ports[i].name, err)
 			f.advise(advice)
-			f.secondary = s.isDown() // an unreachable peer never stops a server
+			f.secondary = s.isDown() || e.badQuorumCert // a peer never stops a server, but a certificate may stop both
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (e *exam) askAll(servers []*server) {
 func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
 	var err error
-	s.Srvr, err = e.Srvr(e.ctx, s.addr)
+	s.Srvr, err = e.SrvrWithRetry(e.ctx, s.addr)
 	s.client, s.atLimit = e.AvoidLimit(e.ctx, s.addr, err)
 	if s.atLimit {
 		s.Srvr, err = s.client.Srvr(e.ctx, s.addr)

@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"paddock/internal/config/seclibs"
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
+	"paddock/internal/test/wordstest"
 	"paddock/proto"
 )
 
@@ -118,7 +120,7 @@ func TestQuorumCertificateOfAnotherCA(t *testing.T) {
 
 		e.Stop(3) // a second cause
 		time.Sleep(30 * time.Second)
-		newClinic(t).finds(file, "error peers .* server.3 is unreachable", "error certificates .* refuses it")
+		newClinic(t).finds(file, "error certificates .* refuses it", "error peers .* server.3 is unreachable")
 	})
 }
 
@@ -164,5 +166,44 @@ func TestDiagnosisDependsOnTheKindOfReason(t *testing.T) {
 			"lnge": lnge,
 		})
 		c.finds("zk1:2181,zk2:2181", want...)
+	}
+}
+
+func TestOneHangUpIsNotAConnectionLimit(t *testing.T) {
+	c := answering(t, apachesAnswers(t))
+	c.DialAlternate = c.dial
+	running := true
+	c.dial = func(context.Context, string, string) (net.Conn, error) {
+		if !running {
+			return nil, errNoRoute
+		}
+		running = false
+		return wordstest.Dial(func(_, _ string) string { return "" })(t.Context(), "tcp", "zk2:2181")
+	}
+	c.finds("zk2:2181", "error server .* does not respond")
+	running, c.Dial = true, c.dial
+	if status, _ := c.StatusOf(t.Context(), "zk2:2181"); status.Reason != errNoRoute.Error() {
+		t.Errorf("got the reason %q, want %q", status.Reason, errNoRoute)
+	}
+}
+
+func TestOwnWildcardIsANoteAmongPaddocks(t *testing.T) {
+	members, err := quorum.Parse("server.1=0.0.0.0:2888:3888\nserver.2=192.0.2.2:2888:3888")
+	must(t, err)
+	paddock, apache := new(server), new(server)
+	paddock.Paddock = true
+	for name, tc := range map[string]struct {
+		servers []*server
+		want    string
+	}{
+		"all paddock": {[]*server{paddock, paddock}, note},
+		"mixed":       {[]*server{paddock, apache}, warning},
+		"one unknown": {[]*server{paddock}, warning},
+	} {
+		e := exam{servers: tc.servers}
+		e.checkLines(paddock, 1, members)
+		if got := e.report.Findings; len(got) != 1 || got[0].Level != tc.want {
+			t.Errorf("%s: got %+v, want one %s", name, got, tc.want)
+		}
 	}
 }

@@ -141,15 +141,17 @@ func (e *exam) checkLibraries(s *server) {
 }
 
 var refusalTexts = map[usage.RefusalKind]struct{ what, advice string }{
-	usage.AheadOfLeader: {"clients that have seen a later zxid than its own, so data may be lost",
+	usage.AheadOfLeader: {"refused clients that have seen a later zxid than its own, so data may be lost",
 		"Check the data first: look for a wiped or unmounted dataDir, a restore, or clients of another ensemble. " +
 			"Put missing data back before you restart the clients, or they will continue without it."},
-	usage.AheadOfFollower: {"clients that have seen a later zxid", "This is harmless if the server was only catching up. If that zxid is far ahead, data may be lost: check the data first."},
-	usage.Oversized:       {"requests larger than jute.maxbuffer", "Send less data, or raise jute.maxbuffer on all servers and clients."},
-	usage.Plaintext:       {"plaintext connections to its TLS port", "Enable TLS in that client, or give it the plaintext port."},
-	usage.FailedLogin:     {"logins", "Check that client's credentials, or its certificate and trust store. The server's log has the error."},
-	usage.ConnectionLimit: {"connections over a limit", "Check that host for a connection leak, or raise the limit."},
-	usage.HardQuota:       {"writes over a hard quota", "Delete znodes, or raise the quota. The server's log has the path and the limit."},
+	usage.AheadOfFollower: {"refused clients that have seen a later zxid", "This is harmless if the server was only catching up. If that zxid is far ahead, data may be lost: check the data first."},
+	usage.Oversized:       {"refused requests larger than jute.maxbuffer", "Send less data, or raise jute.maxbuffer on all servers and clients."},
+	usage.Plaintext:       {"refused plaintext connections to its TLS port", "Enable TLS in that client, or give it the plaintext port."},
+	usage.FailedLogin:     {"refused logins", "Check that client's credentials, or its certificate and trust store. The server's log has the error."},
+	usage.ConnectionLimit: {"refused connections over a limit", "Check that host for a connection leak, or raise the limit."},
+	usage.HardQuota:       {"refused writes over a hard quota", "Delete znodes, or raise the quota. The server's log has the path and the limit."},
+	usage.SessionTimeout: {"disconnected clients that sent nothing until their session timeout expired",
+		"Check that client for long pauses (garbage collection, swapping) and network outages, or raise its session timeout."},
 }
 
 // checkRefusals reports each kind of refusal once, on the server that had the latest. Anybody can cause one, so most are notes.
@@ -174,7 +176,7 @@ func (e *exam) checkRefusals() {
 		if kind == usage.AheadOfLeader && age < 10*time.Minute {
 			level = warning
 		}
-		problem := fmt.Sprintf("refused %s (%s in total, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
+		problem := fmt.Sprintf("%s (%s in total, last %v ago from %s)", refusalTexts[kind].what, count(int(total), "time"),
 			age.Round(time.Second), strings.TrimSuffix(r.Addr+": "+r.Detail, ": "))
 		explained := false
 		for i, f := range e.report.Findings {

@@ -32,7 +32,11 @@ type stored struct {
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
 		return "First check with paddock status that the other voters have a leader and are ready without this one. " +
-			"If not, start them and leave this server's files alone. Only then stop this server, move its version-2 directories away and start it again to resync from the leader."
+			"Once they are ready, stop this server, move its version-2 directories away " +
+			"and start it again to resync from the leader. " +
+			"Until then, leave its files alone, and start the voters whose files are intact. " +
+			"If those are too few for a quorum, copy all data directories, " +
+			"and see docs/operate/recover.md#rebuild-the-cluster-from-one-server."
 	}
 	return "If the server is still running, do not stop it: it restores deleted files by itself, and paddock admin snapshot replaces damaged ones. " +
 		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help."

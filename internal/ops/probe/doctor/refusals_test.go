@@ -154,3 +154,31 @@ func TestMemberWithoutQuorumTLS(t *testing.T) {
 		has(t, newClinic(t).finds(e.Addr(), "error server .* the peer speaks TLS, which needs sslQuorum=true here"), "matching sslQuorum")
 	})
 }
+
+func TestSessionTimeoutsOfConnectedClients(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options())
+		for id := 1; id <= 3; id++ {
+			e.Start(id)
+			time.Sleep(70 * time.Millisecond) // so that their ticks differ
+		}
+		e.Leader()
+		hello := proto.ConnectRequest{TimeOut: 4000, Passwd: make([]byte, 16)}
+		for _, s := range e.Servers {
+			sendHandshake(t, s.Addr(), hello) // disconnects, and expires later
+			connect(t, s.Addr()).Close()
+		}
+		time.Sleep(time.Minute)
+		newClinic(t).finds(e.Addr())
+
+		for i := range 30 {
+			c, err := testnet.NetDial(t)(t.Context(), "tcp", e.Addr(i%3+1))
+			must(t, err)
+			defer c.Close()
+			c.Write(jute.Append(binary.BigEndian.AppendUint32(nil, uint32(jute.Size(&hello))), &hello))
+			time.Sleep(130 * time.Millisecond)
+		}
+		time.Sleep(time.Minute)
+		newClinic(t).finds(e.Addr(), `note connections .* expired \(30 times in total, .* from 127.0.0.1`)
+	})
+}

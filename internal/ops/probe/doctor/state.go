@@ -72,7 +72,7 @@ func (e *exam) checkState(s *server) {
 	case s.role() == "" && e.mayLeadUnseen():
 		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
 	case s.role() == "" && e.hasError(s, "myid", "addresses", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
-	case s.reason.kind == diag.QuorumSecurity && e.badQuorumCert: // likewise
+	case e.badQuorumCert && (s.reason.kind == diag.QuorumSecurity || s.reason.kind == diag.QuorumPort): // likewise
 	case len(causes) > 0:
 		e.addSymptom(causes, s)
 	case slices.ContainsFunc(e.report.Findings, sameFix): // another member has the same problem

@@ -26,7 +26,17 @@ func HungUp(err error) bool {
 	return err == ErrNotServer || errors.Is(err, io.EOF) || errors.Is(err, sock.ErrReset) || errors.Is(err, sock.ErrBroken)
 }
 
-// AvoidLimit takes an error from Srvr, and reports whether the per-address connection limit caused it.
+// SrvrWithRetry is like Srvr, but tries once more if the server hangs up. A server that exits also resets its
+// connections, so a single reset is no evidence of a connection limit.
+func (c Client) SrvrWithRetry(ctx context.Context, addr string) (Srvr, error) {
+	srvr, err := c.Srvr(ctx, addr)
+	if HungUp(err) {
+		return c.Srvr(ctx, addr)
+	}
+	return srvr, err
+}
+
+// AvoidLimit takes an error from SrvrWithRetry, and reports whether the per-address connection limit caused it.
 // If so, it returns a Client that can still query the server. Otherwise it returns c.
 func (c Client) AvoidLimit(ctx context.Context, addr string, err error) (_ Client, atLimit bool) {
 	if c.DialAlternate == nil || !HungUp(err) {

@@ -54,7 +54,7 @@ func (c Client) whyDown(ctx context.Context, addr string, err error) string {
 
 // StatusOf asks one server. It also returns the answer to srvr, which is zero unless the server serves.
 func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
-	srvr, err := c.Srvr(ctx, addr)
+	srvr, err := c.SrvrWithRetry(ctx, addr)
 	if errors.Is(err, ErrNotServing) {
 		return Status{Addr: addr, State: NotReady, Reason: err.Error() + c.whyNotServing(ctx, addr)}, srvr
 	} else if err != nil {
