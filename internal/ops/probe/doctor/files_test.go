@@ -264,5 +264,5 @@ func TestBadBlockBeforeAndAfterTheStart(t *testing.T) {
 	defer loaded.Close()
 	_, err = treefile.Recover(store, loaded, slog.New(slog.DiscardHandler))
 	must(t, err)
-	c.finds(file, "warning logs .* truncated its log at a damaged block")
+	c.finds(file, "warning logs .* truncated its log at a corrupt block")
 }

@@ -9,7 +9,7 @@ import (
 	"paddock/internal/config"
 )
 
-const adviceRules = "Give all members the same rules, because a client may connect to any of them. paddock admin settings shows the rules in force."
+const adviceRules = "Give all members the same limits, because a client may connect to any of them. paddock admin settings shows the limits in force."
 
 // rules returns the fingerprints of the server's rules by their keys. A running server knows best.
 func (s *server) rules() (byKey map[string]string, known bool) {
@@ -46,11 +46,11 @@ func (e *exam) checkRules(s *server) {
 	for _, r := range s.diag.Limits {
 		if r.Temporary && saved[r.Name] != r.Fingerprint {
 			e.find(note, "limits", s, "%s%s was set while the server ran, and ends at its next start", config.LimitPrefix, r.Name).
-				advise("Put the rule into zoo.cfg if it should stay.")
+				advise("Put the limit into zoo.cfg if it should stay.")
 		}
 		if r.NoZnode {
 			e.find(note, "limits", s, "%s%s limits nothing, because its znode does not exist", config.LimitPrefix, r.Name).
-				advise("A rule names the root of a subtree, with the clients' chroot.")
+				advise("A limit names the root of a subtree, with the clients' chroot.")
 		}
 	}
 }
@@ -72,9 +72,9 @@ func (e *exam) compareRules(s *server, members []*server) {
 				e.find(warning, "limits", s, "Apache's server does not apply %s, which %s has", key, other).
 					advise("Its clients are not limited. Take it out of their connect strings, or replace it with paddock.")
 			case own[key] == "":
-				e.find(warning, "limits", s, "it lacks the rule %s, which %s has", key, other).advise(adviceRules)
+				e.find(warning, "limits", s, "it lacks %s, which %s has", key, other).advise(adviceRules)
 			case i < slices.Index(members, s):
-				e.find(warning, "limits", s, "its rule %s differs from that of %s", key, other).advise(adviceRules)
+				e.find(warning, "limits", s, "its %s differs from that of %s", key, other).advise(adviceRules)
 			}
 			reported[key] = true
 		}

@@ -28,8 +28,8 @@ func TestRulesThatDiffer(t *testing.T) {
 		set(1, "limit.b", "sasl:ann")
 		set(3, "limit.b", "sasl:ann")
 		const temporary = "note limits .* ends at its next start"
-		c.finds(files(e), "warning limits "+e.Server(2).ConfigFile()+": it lacks the rule limit.b",
-			"warning limits "+e.Server(3).ConfigFile()+": its rule limit.a differs", temporary, temporary, temporary)
+		c.finds(files(e), "warning limits "+e.Server(2).ConfigFile()+": it lacks limit.b",
+			"warning limits "+e.Server(3).ConfigFile()+": its limit.a differs", temporary, temporary, temporary)
 	})
 }
 

@@ -193,7 +193,7 @@ func (e *exam) compareWithMajority(s *server, own lineage.Card, members []*serve
 func (e *exam) reportConflict(s *server, problem string, steps ...string) {
 	for _, o := range e.servers {
 		if o != s && o.card() != nil && s.card() != nil && s.card().ID != "" && o.card().ID == s.card().ID && (o.mayFollow(s) || o.wasReplaced()) {
-			problem += fmt.Sprintf("; %s has the same history as %s, and needs the same steps", o, s)
+			problem += fmt.Sprintf("; %s has the same lineage as %s, and needs the same steps", o, s)
 		}
 	}
 	e.find(failure, "lineage", s, "%s", s.withNames(problem)).advise(s.withNames(strings.Join(steps, " ")))

@@ -81,7 +81,7 @@ func (e *exam) agreesAgain(s *server) bool {
 
 func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 	if k.Why == storage.WhyDamaged {
-		e.find(warning, "logs", s, "at %s the server truncated its log at a damaged block, after zxid %s", k.Time.Format(time.RFC3339), k.Zxid).
+		e.find(warning, "logs", s, "at %s the server truncated its log at a corrupt block, after zxid %s", k.Time.Format(time.RFC3339), k.Zxid).
 			advise("Unless the power had failed, check the disk: a standalone server may have lost acknowledged writes. " +
 				"A copy of the log is kept in " + datadir.ReplacedDir + " for up to a day.")
 	}

@@ -70,7 +70,7 @@ func (e *exam) checkState(s *server) {
 			adviseAs(serverStopped, advice)
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
-		e.unchecked(s, "with leaderServes=no, a leader answers like a server that has none", "server")
+		e.unchecked(s, "with leaderServes=no, a leader responds like a server that has none", "server")
 	case s.role() == "" && e.hasError(s, "myid", "addresses", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
 	case e.badQuorumCert && (s.reason.kind == diag.QuorumSecurity || s.reason.kind == diag.QuorumPort): // likewise
 	case len(causes) > 0:
@@ -140,7 +140,7 @@ func (e *exam) reportFailedWords(s *server) {
 func (e *exam) checkMetrics(s *server) {
 	m := s.metrics
 	if n := m["digest_mismatches_count"]; n > 0 && m["paddock_tree_copied"] == 0 && !e.agreesAgain(s) {
-		e.find(failure, "digests", s, "after %s the tree differed from the leader's digest", count(int(n), "transaction")).
+		e.find(failure, "digests", s, "after %s its digest differed from the leader's", count(int(n), "transaction")).
 			adviseAs(digestMismatch, adviceDigests)
 	}
 	isSplit := (s.rival != "" && !e.skips("lineage")) || (len(e.withRole("leader")) > 1 && !e.skips("epochs"))

@@ -50,7 +50,7 @@ func (e *exam) readBoth(trial, voter *server) (closed int, err error) {
 
 	ctx, cancel := context.WithCancelCause(e.ctx)
 	defer cancel(nil)
-	stalled := time.AfterFunc(e.Timeout, func() { cancel(fmt.Errorf("no answer has come for %v", e.Timeout)) })
+	stalled := time.AfterFunc(e.Timeout, func() { cancel(fmt.Errorf("no response for %v", e.Timeout)) })
 	defer stalled.Stop()
 	r := &znodeReader{ctx: ctx, ours: ours, theirs: theirs, progress: e.Progress}
 	r.answered = func() { stalled.Reset(e.Timeout) }

@@ -20,8 +20,8 @@ import (
 var (
 	ErrNotAllowed = errors.New("not in the whitelist")
 	ErrNotServing = errors.New("it is not serving requests")
-	ErrNoAnswer   = errors.New("no answer") // the server does not know the word, or has nothing to say
-	ErrNotServer  = errors.New("no answer to srvr: this is not a client port, or it requires TLS, or it has too many connections")
+	ErrNoAnswer   = errors.New("no response") // the server does not know the word, or has nothing to say
+	ErrNotServer  = errors.New("no response to srvr: this is not a client port, or it requires TLS, or it has too many connections")
 )
 
 const notAllowed = " is not executed because it is not in the whitelist."
@@ -62,11 +62,11 @@ func (c Client) Ask(ctx context.Context, addr, word string) (string, error) {
 	}
 	switch text := string(b); {
 	case err != nil && ctx.Err() == context.DeadlineExceeded:
-		return "", fmt.Errorf("%s: no answer within %v", addr, c.Timeout)
+		return "", fmt.Errorf("%s: no response within %v", addr, c.Timeout)
 	case err != nil && text == "":
 		return "", fmt.Errorf("%s: %w", addr, err)
 	case len(text) == maxAnswer:
-		return "", fmt.Errorf("%s: the answer is too long", addr)
+		return "", fmt.Errorf("%s: the response is too long", addr)
 	case text == "":
 		return "", ErrNoAnswer
 	case strings.HasPrefix(text, word+notAllowed):

@@ -38,13 +38,13 @@ func (c Client) HandOver(ctx context.Context, addrs []string) (HandOver, error) 
 			fmt.Sscanf(answer, "handed over: server %d %s leads epoch %d", &h.Leader, new(string), &h.Epoch)
 			return h, nil
 		case err == ErrNoAnswer:
-			answer = "no answer: this is not paddock, or a version without the word hand"
+			answer = "no response: this is not paddock, or its version cannot transfer leadership"
 		case err == ErrNotAllowed:
 			answer = "hand" + notAllowed + " Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand"
 		case err == ErrNotServing:
 			answer = err.Error()
 		case err != nil: // asking another server might hand over twice
-			return HandOver{}, errors.Join(append(errs, fmt.Errorf("%w; it may still hand over", err))...)
+			return HandOver{}, errors.Join(append(errs, fmt.Errorf("%w; it may still transfer leadership", err))...)
 		}
 		if errs = append(errs, fmt.Errorf("%s: %s", addr, answer)); strings.HasPrefix(answer, "failed:") {
 			break // likewise

@@ -67,7 +67,7 @@ func TestRefusals(t *testing.T) {
 	defer func() { maxAnswer = usual }()
 	maxAnswer = 1 << 10
 	endless := answers{"wchc": strings.Repeat("x", maxAnswer+1)}
-	if _, err := endless.client(t).Ask(t.Context(), "a:1", "wchc"); fmt.Sprint(err) != "a:1: the answer is too long" {
+	if _, err := endless.client(t).Ask(t.Context(), "a:1", "wchc"); fmt.Sprint(err) != "a:1: the response is too long" {
 		t.Error(err)
 	}
 }
@@ -117,13 +117,13 @@ func TestStatus(t *testing.T) {
 			Status{"a:1", NotReady, "follower", "0x7", "a second ensemble serves beside it (split brain): both", ""}},
 		{"serves and is not ready", answers{"srvr": paddock, "redy": "not ready: slow\n"}, Status{"a:1", NotReady, "follower", "0x7", "slow", ""}},
 		{"version without redy", answers{"srvr": paddock, "redy": "", "lnge": ""}, Status{"a:1", Ready, "follower", "0x7", "", ""}},
-		{"hangs between the words", answers{"srvr": paddock, "redy": hangs}, Status{"a:1", NotReady, "follower", "0x7", "a:1: no answer within 1m0s", ""}},
+		{"hangs between the words", answers{"srvr": paddock, "redy": hangs}, Status{"a:1", NotReady, "follower", "0x7", "a:1: no response within 1m0s", ""}},
 		{"Apache", answers{"srvr": "Zookeeper version: 3.9.5-293c\nZxid: 0x7\nMode: leader\n"}, Status{"a:1", Ready, "leader", "0x7", "", ""}},
 		{"read-only", answers{"srvr": "Zxid: 0x7\nMode: read-only\n"}, Status{"a:1", NotReady, "read-only", "0x7", "it has no leader", ""}},
 		{"Apache is looking", answers{"srvr": notServing, "redy": ""}, Status{"a:1", NotReady, "", "", "it is not serving requests", ""}},
 		{"says why it does not serve", answers{"srvr": notServing, "redy": "not ready: replaced\n"}, Status{"a:1", NotReady, "", "", "it is not serving requests: replaced", ""}},
 		{"other protocol", answers{"srvr": "HTTP/1.1 400 Bad Request\r\n"}, Status{"a:1", Down, "", "", ErrNotServer.Error(), ""}},
-		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "", "a:1: no answer within 1m0s", ""}},
+		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "", "a:1: no response within 1m0s", ""}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if got := tt.answers.client(t).Status(t.Context(), []string{"a:1"}); got[0] != tt.want {
@@ -145,9 +145,9 @@ func TestHandOver(t *testing.T) {
 		{"leader serves no clients", answers{"a hand": "refused\n", "b srvr": notServing, "b hand": handed}, ""},
 		{"first hangs", answers{"a srvr": hangs, "b hand": handed}, ""},
 		{"fails", answers{"a hand": "failed: no quorum\n"}, "a: failed: no quorum"},
-		{"answers late", answers{"a hand": hangs}, "a: no answer within 1m0s; it may still hand over"},
+		{"answers late", answers{"a hand": hangs}, "a: no response within 1m0s; it may still transfer leadership"},
 		{"nobody can", answers{"a srvr": "", "b hand": ""},
-			"a: " + ErrNotServer.Error() + "\nb: no answer: this is not paddock, or a version without the word hand"},
+			"a: " + ErrNotServer.Error() + "\nb: no response: this is not paddock, or its version cannot transfer leadership"},
 		{"not allowed", answers{"a hand": "refused\n", "b hand": "hand" + notAllowed + "\n"},
 			"a: refused\nb: hand is not executed because it is not in the whitelist. Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand"},
 	} {
