@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/cli/output"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
@@ -110,6 +111,11 @@ func TestWipeOfARunningMemberThatRefusesToJoin(t *testing.T) {
 		c.staysOut(1, "restored")
 		shell(t, c.Server(1), "rm -r $d/version-2")
 		time.Sleep(time.Minute)
+		var status strings.Builder
+		c.must(output.Status(&status, c.status(c.Addr(1)), false))
+		if got := status.String(); !strings.Contains(got, staysOut) || !strings.Contains(got, "cannot repair") {
+			t.Errorf("the status is %q, want why it refuses to join and why it does not repair", got)
+		}
 		c.Stop(1)
 		c.Start(1)
 		c.has(1, after...)

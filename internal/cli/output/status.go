@@ -19,7 +19,11 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range all {
 		if !asJSON {
-			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), cmp.Or(s.Reason, s.Warning)}
+			why := cmp.Or(s.Reason, s.Warning)
+			if s.Reason != "" && s.Warning != "" {
+				why += ". Warning: " + s.Warning
+			}
+			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), why}
 			for i, cell := range cells {
 				cells[i] = Printable(cell)
 			}

@@ -33,7 +33,7 @@ const (
 )
 
 var (
-	errInDoubt   = errors.New("the data in memory may be incomplete or incorrect")
+	errInDoubt   = errors.New("the data in memory may be incomplete, incorrect or from another ensemble")
 	errWiped     = errors.New("the server is stopping and has no snapshot or log, which counts as a deliberate wipe")
 	errUnapplied = errors.New("waiting for logged transactions to be committed")
 )

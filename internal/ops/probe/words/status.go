@@ -21,7 +21,7 @@ type Status struct {
 	Mode    string `json:"mode,omitempty"`
 	Zxid    string `json:"zxid,omitempty"`
 	Reason  string `json:"reason,omitempty"`  // why it is not ready
-	Warning string `json:"warning,omitempty"` // what fails although it is ready
+	Warning string `json:"warning,omitempty"` // a failure that does not affect readiness
 }
 
 // Status asks the servers at the same time, with words that every whitelist allows.
@@ -34,13 +34,15 @@ func (c Client) Status(ctx context.Context, addrs []string) []Status {
 	return all
 }
 
-// whyNotServing returns a colon and the server's own reason, or "" if it gives none, as Apache's server does.
-func (c Client) whyNotServing(ctx context.Context, addr string) string {
-	reason, err := c.Redy(ctx, addr)
+// withReason adds the server's own reason and warning to s, unless it gives no reason, as Apache's server does.
+func (c Client) withReason(ctx context.Context, s Status) Status {
+	reason, err := c.Redy(ctx, s.Addr)
 	if err != nil || reason == "" {
-		return ""
+		return s
 	}
-	return ": " + reason
+	s.Reason += ": " + reason
+	_, s.Warning = c.Alarms(ctx, s.Addr)
+	return s
 }
 
 // whyDown explains an error from Srvr.
@@ -56,7 +58,7 @@ func (c Client) whyDown(ctx context.Context, addr string, err error) string {
 func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
 	srvr, err := c.SrvrWithRetry(ctx, addr)
 	if errors.Is(err, ErrNotServing) {
-		return Status{Addr: addr, State: NotReady, Reason: err.Error() + c.whyNotServing(ctx, addr)}, srvr
+		return c.withReason(ctx, Status{Addr: addr, State: NotReady, Reason: err.Error()}), srvr
 	} else if err != nil {
 		return Status{Addr: addr, State: Down, Reason: c.whyDown(ctx, addr, err)}, srvr
 	}
@@ -64,12 +66,14 @@ func (c Client) StatusOf(ctx context.Context, addr string) (Status, Srvr) {
 	if srvr.Mode == "read-only" {
 		s.Reason = "it has no leader"
 		if srvr.Paddock {
-			s.Reason += c.whyNotServing(ctx, addr)
+			s = c.withReason(ctx, s)
 		}
 	} else if srvr.Paddock {
 		// A version without the word counts as ready, because it serves.
 		if s.Reason, err = c.Redy(ctx, addr); err != nil && !Refused(err) {
 			s.Reason = err.Error()
+		} else if s.Reason != "" { // markAlarms asks the ready servers
+			_, s.Warning = c.Alarms(ctx, addr)
 		}
 	}
 	if s.Reason == "" {
