@@ -296,7 +296,8 @@ access_advice() {
 	read:/*/myid) fix="chown -h $1" ;;
 	read:/*) fix="setfacl -P -m u:$1:r" ;;
 	write:/*)
-		foreign=$(find "$3" -mindepth 1 -maxdepth 1 ! -name version-2 ! -name myid ! -name lost+found 2>&1 || :)
+		foreign=$(find "$3" -mindepth 1 -maxdepth 1 ! -name version-2 ! -name myid \
+			! -name zookeeper_server.pid ! -name lost+found 2>&1 || :)
 		[ -n "$foreign" ] || fix="chown -h $1"
 		;;
 	esac

@@ -112,7 +112,7 @@ func TestDigestMD5(t *testing.T) {
 		{"turned off", env + " -Dzookeeper.sasl.client=false", "", exitOK, "", ""},
 		{"property without the section", env + section + "None", "", exitOK, "", "continuing without SASL"},
 		{"flag without the section", section + "None", "-jaas " + file, exitUsage, "", "no section None"},
-		{"open file", "", "-sasl-user bob -sasl-password-file " + open, exitOK, "sasl: bob", "0600"},
+		{"open file", "", "-sasl-user bob -sasl-password-file " + open, exitOK, "sasl: bob", "open to other users"},
 		{"wrong password", "", eve + " -sasl-user bob", exitFailed, "", "refused the SASL credentials"},
 		{"no password", "", "-sasl-user bob", exitUsage, "", "need each other"},
 		{"two mechanisms", "", eve + " -kerberos", exitUsage, "", "only one"},

@@ -62,7 +62,7 @@ func (e *exam) reportUnreadable(s *server, check string, files ...string) (found
 		if u.CannotRead(path) {
 			found = true
 			e.find(failure, check, s, "the server's user (uid %d) cannot access %s", u.UID, path).
-				advise(s.qualify(e.accessAdvice(s, path)))
+				advise(s.withCaveat(e.accessAdvice(s, path)))
 		}
 	}
 	return found
@@ -90,7 +90,7 @@ var dataFileName = regexp.MustCompile(`^(log|snapshot)\.|Epoch$`)
 func (e *exam) reportDataAccess(s *server, level, dir string) bool {
 	u, files := s.user(), datadir.Files(dir)
 	advice := e.accessAdvice(s, files)
-	if u.CannotWrite(dir) && e.isExclusive(s, dir) {
+	if u.CannotWrite(dir) && e.isServerOnly(s, dir) {
 		advice = e.accessAdvice(s, dir)
 	}
 	list, _ := e.fs.ReadDir(files) // checkFiles reports the error
@@ -113,7 +113,7 @@ func (e *exam) reportDataAccess(s *server, level, dir string) bool {
 	default:
 		return false
 	}
-	e.find(level, "disk", s, "the server's user (uid %d) cannot %s", u.UID, problem).advise(s.qualify(advice))
+	e.find(level, "disk", s, "the server's user (uid %d) cannot %s", u.UID, problem).advise(s.withCaveat(advice))
 	return true
 }
 

@@ -12,6 +12,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"paddock/internal/config"
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
@@ -21,27 +22,33 @@ const adviceUnmounted = "If the server had data there, mount its disk. Continue 
 // accessAdvice says how to give the server's user access to path. Root pastes its commands, so there is none for a
 // shared directory, or for a path through a symbolic link, which that user may have made.
 func (e *exam) accessAdvice(s *server, path string) string {
-	uid, path := s.user().UID, vfs.Abs(path)
+	user, path := s.user(), vfs.Abs(path)
+	uid := user.UID
 	existing := e.existing(path)
 	target, _ := filepath.EvalSymlinks(existing) // "" after an error
 	info, err := os.Lstat(existing)
+	dataOwner := userdir.Owner(datadir.Files(s.dataDir())).UID
 	switch {
 	case err != nil || target != existing:
+	case userdir.Owner(s.dataDir()).UID == 0 && dataOwner != 0 && dataOwner != uid: // probably another user's server
 	case existing != path:
 		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", shellQuote(path), uid)
-	case e.isExclusive(s, path):
+	case userdir.Owner(path).UID == uid && (user.CannotRead(path) || user.CannotWrite(path)): // only the mode is wrong
+	case e.isServerOnly(s, path):
 		return fmt.Sprintf("As root, run: chown -hR %d %s", uid, shellQuote(path))
 	case info.Mode().IsRegular(): // other programs may depend on its owner
 		return fmt.Sprintf("As root, install the acl package and run: setfacl -P -m u:%d:r %s", uid, shellQuote(path))
 	}
-	return userdir.Describe(existing) + ". Check what else uses it before you change that, or use another path."
+	return userdir.Describe(existing) +
+		". Check which other programs use it before you change its owner or mode, or configure another path."
 }
 
 // ownName matches the entries of a data directory that no other program uses.
-var ownName = regexp.MustCompile(`^(version-2|myid|initialize|paddock(\.inner)?\.lock|\.paddock\..*|lost\+found)$`)
+var ownName = regexp.MustCompile(
+	`^(version-2|myid|zookeeper_server\.pid|initialize|paddock(\.inner)?\.lock|\.paddock\..*|lost\+found)$`)
 
-// isExclusive reports whether path is the server's own entry in a data directory, or a data directory with no others.
-func (e *exam) isExclusive(s *server, path string) bool {
+// isServerOnly reports whether path is the server's own entry in a data directory, or a data directory with no others.
+func (e *exam) isServerOnly(s *server, path string) bool {
 	isDataDir := func(dir string) bool {
 		return config.SameFile(dir, s.dataDir()) || (s.cfg != nil && config.SameFile(dir, s.cfg.DataLogDir))
 	}
@@ -52,8 +59,8 @@ func (e *exam) isExclusive(s *server, path string) bool {
 	return err == nil && !slices.ContainsFunc(list, func(f os.DirEntry) bool { return !ownName.MatchString(f.Name()) })
 }
 
-// qualify says when and where advice on permissions applies.
-func (s *server) qualify(advice string) string {
+// withCaveat says when and where advice on permissions applies.
+func (s *server) withCaveat(advice string) string {
 	if s.container != nil { // its image may lack the commands
 		return "Do this on the container's host, with the volume's path there. " + advice
 	}

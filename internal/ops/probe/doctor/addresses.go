@@ -223,7 +223,8 @@ func (e *exam) checkPeers(s *server) {
 		if err != nil {
 			f := e.find(failure, "peers", s, "%s is unreachable: %v", ports[i].name, err)
 			f.advise(advice)
-			f.secondary = s.isDown() || e.badQuorumCert // a peer never stops a server, but a certificate may stop both
+			// An unreachable peer does not explain a stopped server, and may be a symptom of a bad certificate.
+			f.secondary = s.isDown() || e.badQuorumCert
 		}
 	}
 }

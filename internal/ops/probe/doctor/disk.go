@@ -100,7 +100,7 @@ func (e *exam) checkFlush(s *server) {
 		if dir != datadir.Files(s.cfg.DataLogDir) { // creating version-2 could hide that the logs are missing
 			advice = adviceUnmounted + advice
 		}
-		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).advise(s.qualify(advice))
+		e.find(failure, "disk", s, "the server is down, and this user cannot write to %s", dir).advise(s.withCaveat(advice))
 		e.unchecked(s, s.permissionHint(), "disk")
 	case errors.Is(err, fs.ErrPermission):
 		e.unchecked(s, "this user cannot write to "+dir+" (the server's user must): "+s.permissionHint(), "disk")

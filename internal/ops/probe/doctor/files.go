@@ -38,7 +38,8 @@ func (s *server) repairAdvice() string {
 			"If those are too few for a quorum, copy all data directories, " +
 			"and see docs/operate/recover.md#rebuild-the-cluster-from-one-server."
 	}
-	return "If the server is still running, do not stop it: it restores deleted files by itself, and paddock admin snapshot replaces corrupt ones. " +
+	return "If the server is still running, do not stop it: unless repair.enabled=false, it restores deleted " +
+		"files by itself, and paddock admin snapshot replaces corrupt ones. " +
 		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help."
 }
 

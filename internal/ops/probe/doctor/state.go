@@ -64,7 +64,8 @@ func (e *exam) checkState(s *server) {
 	case !s.up:
 		advice := adviceStart
 		if s.cfg != nil && os.Geteuid() == 0 && s.user().UID == 0 { // no permission was checked
-			advice += " Unless it runs as root, note that " + userdir.Describe(e.existing(s.cfg.DataDir)) + "."
+			advice += " If the server does not run as root, check its permissions: " +
+				userdir.Describe(e.existing(s.cfg.DataDir)) + "."
 		}
 		e.find(failure, "server", s, "the server does not respond: %v", s.downError()).
 			adviseAs(serverStopped, advice)
