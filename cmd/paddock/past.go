@@ -28,7 +28,7 @@ func fromFlag(cmd *cobra.Command) *string {
 		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@HISTORY, archives, - or an admin server snapshot")
 }
 
-// localFromFlag is fromFlag for a command whose default is the one that localHelp describes.
+// localFromFlag is like fromFlag, but hides the default path in help: the command first looks for a local server.
 func localFromFlag(cmd *cobra.Command) *string {
 	from := fromFlag(cmd)
 	cmd.Flags().Lookup("from").DefValue = ""

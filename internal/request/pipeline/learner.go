@@ -152,7 +152,7 @@ func (l *learner) expire(nowMs int64) {
 		if c.session.Deadline() < nowMs && !c.revoked.Load() {
 			p.asLearner(func(current *learner) {
 				if current == l && c.session.Deadline() < nowMs {
-					c.recordTimeout(c.session)
+					c.recordIfTimedOut(c.session)
 					c.drop("it was unresponsive for longer than its session's timeout")
 				}
 			})

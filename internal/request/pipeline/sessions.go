@@ -15,13 +15,14 @@ func (p *Pipeline) endSession(s *session.Session) {
 	p.counts.SessionsClosed.Add(1)
 	p.sessions.Remove(s.ID())
 	if c, ok := s.Owner().(*Client); ok {
-		c.recordTimeout(s)
+		c.recordIfTimedOut(s)
 		c.revoke()
 	}
 }
 
-// recordTimeout records for the doctor if the client, which is about to be disconnected, has let its session time out.
-func (c *Client) recordTimeout(s *session.Session) {
+// recordIfTimedOut records a session timeout for the doctor if the session's deadline is due.
+// Call it before disconnecting the client.
+func (c *Client) recordIfTimedOut(s *session.Session) {
 	// Each server rounds deadlines up to its own ticks, so the leader's can come before a learner's.
 	rounding := min(c.srv.opt.Tick, c.timeout()/2)
 	isDue := s.Deadline() <= (c.srv.now() + rounding).Milliseconds()

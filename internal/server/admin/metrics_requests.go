@@ -53,7 +53,7 @@ func (a *Admin) operationMetrics() (rows []Metric) {
 		total += n
 	}
 	return append(rows,
-		counter("op_count_total", total, "requests from this server's clients, except failed writes other than multi"),
+		counter("op_count_total", total, "requests that this server served; a failed write counts only if it is a multi"),
 		totalCounter("ttl_node_created_count", p.Tree().TTLCreated.Load(), "TTL znodes created through any server"),
 		totalCounter("ttl_node_deleted_count", p.Tree().TTLDeleted.Load(), "TTL znodes deleted or expired"))
 }
