@@ -30,6 +30,9 @@ func TestMetricsPageIsUpToDate(t *testing.T) {
 			if former := formerNames[m.Name]; former != "" {
 				m.Help += "; also as `" + former + "`"
 			}
+			if m.mntrName != "" {
+				m.Help += "; in `mntr`, `" + m.mntrName + "`"
+			}
 			if m.Label != "" {
 				m.Name += "{" + m.Label + "}"
 			}
