@@ -10,7 +10,6 @@ import (
 	"paddock/internal/test/testnet"
 	"paddock/proto"
 	"paddock/zk"
-	"paddock/zktest"
 )
 
 func world(perms int32) []zk.ACL { return []zk.ACL{{Perms: perms, Scheme: "world", ID: "anyone"}} }
@@ -121,7 +120,7 @@ func TestUndoOfSystemACLs(t *testing.T) {
 	for name, kinds := range map[string]Kinds{"alone": {ACLs: true}, "with values": {ACLs: true, Values: true}} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
-				s := newSite(t, zktest.WithSettings(map[string]string{"skipACL": "yes"}))
+				s := newPrivateSite(t, map[string]string{"skipACL": "yes"})
 				s.do(create("/zookeeper/kept", "old"), create("/zookeeper/gone", ""))
 				then := s.now()
 				q := past.Query{Path: "/", Since: then}

@@ -50,6 +50,12 @@ func newSite(t *testing.T, opts ...zktest.Option) *site {
 	return s
 }
 
+// newPrivateSite is like newSite, but ignores ZK_TEST_SERVER, because the test needs these settings.
+func newPrivateSite(t *testing.T, settings map[string]string) *site {
+	t.Setenv("ZK_TEST_DATA", "")
+	return newSite(t, zktest.WithSettings(settings))
+}
+
 func (s *site) must(err error) {
 	s.Helper()
 	if err != nil {

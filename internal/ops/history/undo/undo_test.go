@@ -409,7 +409,7 @@ func TestIncompleteFiles(t *testing.T) {
 
 func TestRollbackAtAHardQuota(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		s := newSite(t, zktest.WithSettings(map[string]string{"enforceQuota": "true"}))
+		s := newPrivateSite(t, map[string]string{"enforceQuota": "true"})
 		quota := "/zookeeper/quota" + s.root
 		s.do(create(quota, ""), create(quota+"/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=2"))
 		s.do(create(quota+"/zookeeper_stats", "count=0,bytes=0"), create(s.root+"/old", ""))
