@@ -217,7 +217,8 @@ func (o *operator) leaveFirstBehind() {
 	o.work()
 }
 
-// advanceKafka also enlarges, reassigns and recreates topics. With the consumer group's offsets, there are 74 partitions.
+// advanceKafka also enlarges, reassigns and recreates topics.
+// With the consumer group's offsets, there are 74 partitions.
 func advanceKafka(o *operator) {
 	change := func(changes string) {
 		o.workload.command = o.app.ledgers + " " + changes

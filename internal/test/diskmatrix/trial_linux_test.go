@@ -34,7 +34,8 @@ type trial struct {
 }
 
 func newTrial(t *testing.T, r row, command []string, interval time.Duration) *trial {
-	tr := &trial{accident: cmp.Or(accidents[r.accident], planned[r.accident]), t: t, ending: r.ending, interval: interval}
+	tr := &trial{t: t, ending: r.ending, interval: interval}
+	tr.accident = cmp.Or(accidents[r.accident], planned[r.accident])
 	top := t.TempDir()
 	opt := servertest.Options{Command: command, Settings: map[string]string{"preAllocSize": "64"}}
 	if r.scope == standalone {

@@ -154,7 +154,8 @@ func (e *exam) checkServerFlushes(s *server) {
 	if median, ok := s.metrics[`fsynctime{quantile="0.5"}`]; ok && median >= 0 { // NaN on an idle server
 		ms, which = median, "recent"
 	}
-	if n >= flushes && ms > float64(slowFlush.Milliseconds()) && (s.cfg == nil || !e.hasKind(slowDisk)) { // or checkFlush has reported it
+	reported := s.cfg != nil && e.hasKind(slowDisk) // by checkFlush
+	if n >= flushes && ms > float64(slowFlush.Milliseconds()) && !reported {
 		e.find(warning, "disk", s, "the log's disk is slow: the server's %s flushes took %.0f ms on average", which, ms).
 			adviseAs(slowDisk, adviceSlowDisk)
 	}

@@ -145,7 +145,8 @@ func (e *exam) checkMetrics(s *server) {
 			adviseAs(digestMismatch, adviceDigests)
 	}
 	isSplit := (s.rival != "" && !e.skips("lineage")) || (len(e.withRole("leader")) > 1 && !e.skips("epochs"))
-	explained := isSplit || e.hasError(nil, "peers") || !e.skips("server") && slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
+	someoneIsDown := slices.ContainsFunc(e.withRole(""), func(o *server) bool { return o.addr != "" })
+	explained := isSplit || e.hasError(nil, "peers") || (someoneIsDown && !e.skips("server"))
 	if synced, ok := s.syncedVotingFollowers(); ok && s.Mode == "leader" && synced < m["quorum_size"]-1 && !explained {
 		e.find(failure, "peers", s, "only %.0f of the %.0f voters are in sync with this leader", synced+1, m["quorum_size"]).
 			advise("Start the missing members. If they are running, paddock status on their hosts shows why they have not joined.")
