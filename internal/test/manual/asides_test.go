@@ -23,6 +23,7 @@ var asides = map[string]func(d *drill){
 	"restore --to again":           repeatRestore,
 	"a leader without the history": handOverBeforeRestore,
 	"the whitelist of the manual":  useWhitelist,
+	"restore --path from old":      bringForwardFromWipedServer,
 	"restore --dry-run":            dryRunRestore,
 }
 
@@ -76,6 +77,17 @@ zk1,zk2$ systemctl start paddock
 zk1$ paddock status --wait 1m
 …  ready  leader  …
 zk3$ systemctl start paddock`)
+}
+
+// bringForwardFromWipedServer recovers znodes that are newer than the restored backup.
+func bringForwardFromWipedServer(d *drill) {
+	d.backUp()
+	d.do(createConfig)
+	d.do("zk1,zk2,zk3$ systemctl stop paddock\n" +
+		"zk1,zk2,zk3$ mv -T /var/lib/paddock/version-2 /var/lib/paddock/old")
+	d.follow("Restore the cluster from a backup")
+	d.do("zk1$ paddock restore --path /config --from /var/lib/paddock/old --server localhost:2181 " +
+		"--auth digest:shop:PASSWORD\n…\n2 created, …\n" + checkConfig)
 }
 
 // handOverBeforeRestore relies on the election: of two members with the same data, the higher id wins.
