@@ -12,13 +12,13 @@ import (
 	"paddock/zk"
 )
 
-// A Barrier blocks its waiters while it is set. It outlasts the session that set
-// it. It is Curator's DistributedBarrier and kazoo's Barrier, and is safe for
-// concurrent use.
+// A Barrier blocks callers of [Barrier.Wait] while it is set. It stays set after the
+// session that set it ends. It is compatible with Curator's DistributedBarrier and
+// kazoo's Barrier, and is safe for concurrent use.
 //
-// Set and Remove take effect once, even if a reply is lost. For that each briefly
-// creates a znode beside the barrier. Where that is not allowed, a lost reply gives
-// [ErrUnknownOutcome].
+// Set and Remove take effect once, even if a reply is lost, because each creates a
+// receipt (a temporary znode) under the barrier's parent. If that is not permitted, they
+// return [ErrUnknownOutcome] when a reply is lost.
 type Barrier struct {
 	base
 	receipts *receipts
@@ -30,7 +30,7 @@ func NewBarrier(c *zk.Client, path string, opts ...Option) *Barrier {
 	return &Barrier{b, &receipts{base: b.at(parentOf(path))}}
 }
 
-// Set sets the barrier, unless it is set.
+// Set sets the barrier. It does nothing if the barrier is already set.
 func (b *Barrier) Set(ctx context.Context) error {
 	create := change{op: zk.CreateOp(b.path, []byte(b.id), b.acl, 0), size: len(b.id)}
 	return ignore(b.withParents(ctx, b.path, func() error { return b.receipts.commit(ctx, create) }), zk.ErrNodeExists)
@@ -41,8 +41,10 @@ func (b *Barrier) Remove(ctx context.Context) error {
 	return ignore(b.receipts.commit(ctx, change{op: zk.DeleteOp(b.path, zk.AnyVersion)}), zk.ErrNoNode)
 }
 
-// Wait waits until the barrier is removed, even if it is set again at once. A client
-// that is connected to a read-only server goes by what that server has last heard.
+// Wait blocks until the barrier is removed or ctx is done. It does not wait if the
+// barrier is not set, and a removal releases it even if the barrier is immediately set
+// again. On a read-only server, Wait uses that server's view of the barrier, which may be
+// stale.
 func (b *Barrier) Wait(ctx context.Context) error {
 	var first, stat zk.Stat
 	var watch <-chan zk.Event
@@ -70,9 +72,9 @@ func (b *Barrier) Wait(ctx context.Context) error {
 // readyName is the child that shows that a double barrier is open.
 const readyName = "ready"
 
-// A DoubleBarrier makes a group begin and end a step together. It is Curator's
-// DistributedDoubleBarrier and kazoo's DoubleBarrier. Each member needs its own,
-// and may use it for one step after another.
+// A DoubleBarrier makes the members of a group start and finish a phase of work together.
+// It is compatible with Curator's DistributedDoubleBarrier and kazoo's DoubleBarrier.
+// Each member needs its own DoubleBarrier, and may reuse it for successive phases.
 type DoubleBarrier struct {
 	base
 	size int
@@ -84,12 +86,16 @@ func NewDoubleBarrier(c *zk.Client, path string, size int, opts ...Option) *Doub
 	return &DoubleBarrier{base: newBase(c, path, opts), size: size}
 }
 
-// Enter waits until the whole group has called Enter. A further member enters at
-// once while the group is inside. If Enter fails, the member no longer counts.
+// Enter blocks until the whole group has called Enter or ctx is done. An extra member
+// that arrives while the group is inside the barrier enters immediately. If Enter fails,
+// the caller no longer counts towards the group's size.
 //
-// A member that restarts after its group has left waits for the next group. So does a member
-// that is disconnected from before the barrier opens until a kazoo member begins to leave.
-// Enter fails with [ErrMalformed] if the path has a persistent or unreadable child of another program.
+// A member misses its group, and waits for the next one, if it restarts after the group
+// has left. The same happens if it disconnects before the barrier opens and is still
+// disconnected when a kazoo member begins to leave.
+//
+// Enter returns [ErrMalformed] if another program has created a persistent or unreadable
+// child under the barrier's path.
 func (b *DoubleBarrier) Enter(ctx context.Context) error {
 	if b.size < 1 {
 		return fmt.Errorf("recipes: barrier %s: the size %d is less than 1", b.path, b.size)
@@ -153,8 +159,9 @@ func (b *DoubleBarrier) awaitGroup(ctx context.Context, ready <-chan zk.Event) e
 	return err
 }
 
-// Leave waits until every member has called Leave or lost its session. If it
-// fails, the member has left without waiting.
+// Leave blocks until every member has called Leave or lost its session. If it fails, for
+// example because ctx is done, the caller still leaves the barrier, but other members may
+// remain inside.
 func (b *DoubleBarrier) Leave(ctx context.Context) error {
 	own := b.own
 	if own == "" {

@@ -13,8 +13,8 @@ import (
 	"paddock/zk"
 )
 
-// A Node is a copy of a znode. Callers must not modify its data. Its Stat is from
-// the last read, so the fields about children may be old.
+// A Node is a copy of a znode. Callers must not modify its data. Its Stat is from the
+// last read, so the fields about children may be stale.
 type Node struct {
 	Path string
 	Data []byte
@@ -28,16 +28,18 @@ type Change struct {
 	Old, New *Node
 }
 
-// A Cache is a local copy of znodes that follows their changes, also across lost
-// connections and sessions. It may skip states of a znode, but never returns to an
-// older one unless the servers do, as after a restore. It may show one change of a
-// multi before another.
+// A Cache is a local copy of znodes that is kept up to date, even across lost connections
+// and expired sessions. Create one with [WatchNode], [WatchChildren] or [WatchTree].
 //
-// A Cache creates no znodes, and omits descendants that it may not read. No event
-// tells of a new ACL, so it reads everything again from time to time: once a minute
-// if it is small, and at an average of ten znodes a second if it is large.
+// A Cache may skip intermediate states of a znode, but never reverts to an older state
+// unless the servers do, as after a restore. The changes made by one Multi may become
+// visible separately.
 //
-// A Cache needs ZooKeeper 3.6 or later, and is safe for concurrent use.
+// A Cache creates no znodes, and omits descendants that it lacks permission to read.
+// Because ACL changes trigger no watch events, it periodically rereads everything: once a
+// minute for a small cache, and at an average of ten znodes per second for a large one.
+//
+// A Cache requires ZooKeeper 3.6 or later, and is safe for concurrent use.
 type Cache struct {
 	root   string
 	scope  scope
@@ -59,12 +61,12 @@ const (
 	wholeTree
 )
 
-// WatchNode caches the znode at path, which need not exist. It returns when the
-// cache is loaded. After that ctx has no effect.
+// WatchNode caches the znode at path, which need not exist. It blocks until the cache is
+// loaded. After it returns, ctx has no effect; call [Cache.Close] to stop the cache.
 //
-// If onChange is not nil, the cache calls it for each znode that it loads and then
-// for each change, one call at a time. The cache waits for it, so it must not close
-// the cache or the Connector.
+// If onChange is not nil, it is called for each znode in the initial load and then for
+// each change, one call at a time. Updates are blocked while onChange runs, and it must
+// not close the cache or the Connector, which would deadlock.
 func WatchNode(ctx context.Context, conn *Connector, path string, onChange func(Change)) (*Cache, error) {
 	return startCache(ctx, conn, path, rootOnly, oneByOne(onChange))
 }
@@ -130,16 +132,17 @@ func (ca *Cache) Nodes() []Node {
 	return all
 }
 
-// Err returns nil while the cache follows the server. Otherwise it returns why,
-// and the cache keeps its last contents. A cache can be loaded from a read-only
-// server; the error is then [zk.ErrNotReadOnly] until there is a quorum.
+// Err returns nil while the cache is receiving updates. Otherwise it returns the error
+// that interrupted them, and the cache keeps its last contents. A cache can be loaded
+// from a read-only server, in which case Err returns [zk.ErrNotReadOnly] until there is a
+// quorum.
 func (ca *Cache) Err() error { return ca.task.lastErr() }
 
-// Done returns a channel that is closed when the cache has stopped. Only Close and the
-// Close of its Connector stop it. After any other error it tries again.
+// Done returns a channel that is closed when the cache has stopped. Only [Cache.Close]
+// and [Connector.Close] stop a cache; it retries after errors.
 func (ca *Cache) Done() <-chan struct{} { return ca.task.done }
 
-// Close stops the cache, and waits for a running call of onChange.
+// Close stops the cache and waits for any running onChange callback to return.
 func (ca *Cache) Close() { ca.task.stop() }
 
 // apply stores what was read, and reports what differs. It ignores the Old fields.

@@ -13,15 +13,18 @@ import (
 	"paddock/zk"
 )
 
-// ErrMalformed means that the data of a znode does not have the recipe's format.
+// ErrMalformed means that a znode's data or children are not in the format that the
+// recipe expects.
 var ErrMalformed = errors.New("recipes: malformed data")
 
-// ErrUnknownOutcome means that the reply to a write was lost, and that the recipe cannot
-// find out whether the server applied it. The write was applied at most once.
+// ErrUnknownOutcome means that the reply to a write was lost and the recipe cannot
+// determine whether the server applied it. The write was applied at most once.
 //
-// That happens where an ACL or a quota forbids a receipt. It also happens to a write that may exceed
-// jute.maxbuffer, since a server refuses that by closing the connection: a write of about 1 MiB
-// is not repeated, and a write above 1 KiB is given up after ten lost connections.
+// This happens when an ACL or a quota forbids creating a receipt, the temporary znode
+// that records a successful write (see the package documentation). It also happens when a
+// write may exceed jute.maxbuffer, because a server rejects an oversized request by
+// closing the connection. A write of about 1 MiB or more is therefore never retried, and
+// one above 1 KiB is abandoned after ten lost connections.
 var ErrUnknownOutcome = errors.New("recipes: the outcome of the write is unknown")
 
 // A change is a write that must not be applied twice.

@@ -11,9 +11,9 @@ import (
 	"paddock/zk"
 )
 
-// A Config is the parsed data of a znode, which is reloaded when the znode changes.
-// If the new data is invalid or the znode is deleted, the last good value stays.
-// A Config is safe for concurrent use.
+// A Config is the parsed data of a znode, which is reloaded when the znode changes. If
+// the new data is invalid or the znode is deleted, the last valid value is kept. A Config
+// is safe for concurrent use.
 type Config[T any] struct {
 	cache *Cache
 	state atomic.Pointer[configState[T]]
@@ -24,12 +24,14 @@ type configState[T any] struct {
 	err   error // why value is not the znode's
 }
 
-// WatchConfig loads the configuration at path. It fails if the znode is missing or
-// parse refuses its data.
+// WatchConfig loads the configuration at path and watches it for changes. It blocks until
+// the first load completes. It returns [zk.ErrNoNode] if the znode is missing, or the
+// error from parse if the data is invalid.
 //
-// If onChange is not nil, it receives the value in force after the first load and
-// after each change, with the error if that change was refused. The rules of
-// [WatchNode] apply to it and to ctx.
+// If onChange is not nil, it is called with the current value after the first load and
+// after each change. If the new data is invalid or the znode was deleted, it receives the
+// last valid value and the error. See [WatchNode] for the scope of ctx and the
+// restrictions on onChange.
 func WatchConfig[T any](ctx context.Context, conn *Connector, path string, parse func([]byte) (T, error),
 	onChange func(T, error),
 ) (*Config[T], error) {
@@ -61,14 +63,15 @@ func WatchConfig[T any](ctx context.Context, conn *Connector, path string, parse
 	return cfg, nil
 }
 
-// Get returns the last good value. It takes no lock.
+// Get returns the last valid value. It is lock-free.
 func (cfg *Config[T]) Get() T { return cfg.state.Load().value }
 
-// Err returns why the value may differ from the znode, or nil.
+// Err returns a non-nil error if the value may be stale: the znode is missing, its data
+// is invalid, or updates are interrupted (see [Cache.Err]).
 func (cfg *Config[T]) Err() error { return errors.Join(cfg.state.Load().err, cfg.cache.Err()) }
 
 // Done is like [Cache.Done].
 func (cfg *Config[T]) Done() <-chan struct{} { return cfg.cache.Done() }
 
-// Close stops the reloading.
+// Close stops watching the znode.
 func (cfg *Config[T]) Close() { cfg.cache.Close() }

@@ -14,13 +14,15 @@ import (
 	"paddock/zk"
 )
 
-// A Connector replaces a client whose session has ended. Caches, groups and other
-// recipes that outlast a session take one in place of a [zk.Client], and [Connector.Run]
-// serves the others. It is safe for concurrent use.
+// A Connector maintains a [zk.Client], and replaces it with a new one after its session
+// ends. Recipes that outlive a session, such as caches and groups, take a Connector
+// instead of a client. Use [Connector.Run] for the others, such as locks and queues. A
+// Connector is safe for concurrent use.
 //
-// A server that was wiped or restored refuses its old clients without saying why. So a
-// Connector gives up a session after 4/3 of its timeout without a connection. When a
-// server answers again, the Connector closes that session, so that nobody waits for its znodes.
+// A server that was wiped or restored rejects its old clients without reporting an
+// expiry, so a Connector abandons a session that has been disconnected for 4/3 of its
+// timeout. Once a server responds again, the Connector closes the abandoned session so
+// that its ephemeral znodes do not block anyone.
 type Connector struct {
 	connect func(context.Context) (*zk.Client, error)
 	life    context.Context
@@ -37,14 +39,17 @@ type Connector struct {
 	tasks sync.WaitGroup
 }
 
-// NewConnector returns a Connector that calls connect whenever it needs a
-// session. That function calls [zk.Connect] and adds any credentials.
+// NewConnector returns a Connector that calls connect whenever it needs a new session,
+// starting with its first use. The connect function should call [zk.Connect] and add any
+// credentials.
 func NewConnector(connect func(context.Context) (*zk.Client, error)) *Connector {
 	life, end := context.WithCancel(context.Background())
 	return &Connector{connect: connect, life: life, end: end, losses: &losses{held: map[context.Context]bool{}}, retired: newRetirement(), turn: newGate()}
 }
 
-// Client returns the current client, or a new one if that has stopped.
+// Client returns the current client. If there is none yet, or it has stopped, Client
+// blocks while it connects a new one, and returns any error from the connect function.
+// After Close it returns [zk.ErrClosed].
 func (conn *Connector) Client(ctx context.Context) (*zk.Client, error) {
 	if err := conn.turn.enter(ctx); err != nil {
 		return nil, err
@@ -107,14 +112,18 @@ func expireIfStranded(c *zk.Client) {
 	}
 }
 
-// Run calls f with the current client, and returns its result. If f fails and its session
-// has expired, Run calls it again with a new client. It also calls f again after
-// [zk.ErrLeaseExpired] and [ErrLost], the causes of a lost [Hold] or [Item], and after
-// context.Canceled if one of those was lost during the call.
+// Run calls f with the current client and returns f's error, except in these cases, where
+// it calls f again:
+//   - f failed and its session has expired. The next call gets a new client.
+//   - f returned [zk.ErrLeaseExpired] or [ErrLost], which report a lost [Hold] or [Item].
+//   - f returned context.Canceled, and a Hold or Item was lost during the call.
 //
-// So a lock, an election or a worker that f builds on c goes on through lost sessions.
-// The work of f must be safe to repeat. Run ends when ctx is done or the Connector is closed.
-// After the Connector's first session, it also waits for servers that connect has given up on.
+// A lock, election or worker that f builds on c therefore resumes after a lost session.
+// It must be safe to call f more than once.
+//
+// Run stops retrying when ctx is done or the Connector is closed. If the connect function
+// cannot reach a server, Run retries if the Connector has connected before, and otherwise
+// returns the error.
 func (conn *Connector) Run(ctx context.Context, f func(c *zk.Client) error) error {
 	again := false
 	return retryIf(ctx, func(error) bool { return again }, func() error {
@@ -129,8 +138,9 @@ func (conn *Connector) Run(ctx context.Context, f func(c *zk.Client) error) erro
 	})
 }
 
-// Close stops the recipes that use the Connector, and closes its client. If that succeeds, Close
-// waits up to five seconds for the end of the sessions that the Connector has given up.
+// Close stops the recipes that use the Connector and closes its client, returning any
+// error from [zk.Client.Close]. On success, it also waits up to five seconds for
+// previously abandoned sessions to be closed.
 func (conn *Connector) Close() error {
 	conn.mu.Lock()
 	conn.end()

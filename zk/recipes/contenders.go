@@ -12,9 +12,9 @@ import (
 	"paddock/zk"
 )
 
-// Contenders returns the ids of the callers in the election or the lock at path, in
-// the order of their arrival. The first one leads, or holds the lock. For a semaphore
-// it returns only the holders.
+// Contenders returns the ids (see [WithID]) of the participants in the election or lock
+// at path, in arrival order. The first is the leader or lock holder. For a semaphore it
+// returns only the holders, not the waiters.
 func Contenders(ctx context.Context, c *zk.Client, path string) ([]string, error) {
 	b := newBase(c, path, nil)
 	names, err := b.children(ctx, path)

@@ -12,17 +12,20 @@ import (
 	"paddock/zk"
 )
 
-// ErrOverflow means that a number does not fit a [Counter], which is then unchanged.
+// ErrOverflow is returned when a result does not fit in a [Counter]. The counter is left
+// unchanged.
 var ErrOverflow = errors.New("recipes: the counter would overflow")
 
-// A Counter is an integer with the guarantees of a [Value]. It starts at 0.
+// A Counter is a shared integer that is updated atomically, with the same guarantees as a
+// [Value]. It starts at 0. Its methods return [ErrMalformed] if the znode's data is not a
+// number in the counter's format.
 type Counter struct {
 	value  *Value
 	format numberFormat
 }
 
-// NewCounter returns the 64-bit counter at path: Curator's DistributedAtomicLong,
-// or kazoo's Counter.
+// NewCounter returns the 64-bit counter at path. It is compatible with Curator's
+// DistributedAtomicLong, or kazoo's Counter.
 func NewCounter(c *zk.Client, path string, opts ...Option) *Counter {
 	v := NewValue(c, path, opts...)
 	if v.layout == Kazoo {
@@ -31,13 +34,13 @@ func NewCounter(c *zk.Client, path string, opts ...Option) *Counter {
 	return &Counter{v, binary64}
 }
 
-// NewCounter32 returns the 32-bit counter at path: Curator's SharedCount and
-// DistributedAtomicInteger, or kazoo's Counter with support_curator.
+// NewCounter32 returns the 32-bit counter at path. It is compatible with Curator's
+// SharedCount and DistributedAtomicInteger, or kazoo's Counter with support_curator.
 func NewCounter32(c *zk.Client, path string, opts ...Option) *Counter {
 	return &Counter{NewValue(c, path, opts...), binary32}
 }
 
-// Get returns the number.
+// Get returns the counter's current value.
 func (c *Counter) Get(ctx context.Context) (int64, error) {
 	data, err := c.value.Get(ctx)
 	if err != nil {
@@ -46,13 +49,14 @@ func (c *Counter) Get(ctx context.Context) (int64, error) {
 	return c.format.decode(data)
 }
 
-// Set replaces the number.
+// Set sets the counter to n.
 func (c *Counter) Set(ctx context.Context, n int64) error {
 	_, err := c.update(ctx, func(int64) (int64, error) { return n, nil })
 	return err
 }
 
-// Add adds delta, which may be negative, and returns the new number.
+// Add adds delta, which may be negative, and returns the new value. It returns
+// [ErrOverflow] if the result does not fit in the counter.
 func (c *Counter) Add(ctx context.Context, delta int64) (int64, error) {
 	return c.update(ctx, func(n int64) (int64, error) {
 		if (n+delta > n) != (delta > 0) {
@@ -62,7 +66,7 @@ func (c *Counter) Add(ctx context.Context, delta int64) (int64, error) {
 	})
 }
 
-// CompareAndSwap replaces the number if it equals old, and reports whether it did.
+// CompareAndSwap sets the counter to n if it equals old, and reports whether it did.
 func (c *Counter) CompareAndSwap(ctx context.Context, old, n int64) (bool, error) {
 	_, err := c.update(ctx, func(current int64) (int64, error) {
 		if current != old {

@@ -12,10 +12,11 @@ import (
 	"paddock/zk"
 )
 
-// An EphemeralNode is an ephemeral znode that is created again after its session
-// expires or another client deletes it, like Curator's PersistentNode. If the znode
-// outlasts a session that the Connector has given up, one transaction moves the znode to
-// the new session, so no reader finds it missing. An EphemeralNode is safe for concurrent use.
+// An EphemeralNode is an ephemeral znode that is created again after its session expires
+// or another client deletes it, like Curator's PersistentNode. If the znode still belongs
+// to a session that the [Connector] has abandoned, it is moved to the new session
+// atomically, so readers never find it missing. An EphemeralNode is safe for concurrent
+// use.
 type EphemeralNode struct {
 	task    task
 	updates chan *nodeUpdate
@@ -45,12 +46,15 @@ func newNodeUpdate(data []byte) *nodeUpdate {
 // errOccupied means that the znode will be free when another session ends.
 var errOccupied = fmt.Errorf("recipes: another session owns the znode: %w", zk.ErrNodeExists)
 
-// KeepEphemeral creates the znode at path, and keeps it until Close. If another
-// session owns the znode, as after the crash of an earlier process, it waits for
-// the znode to be deleted. After it returns, ctx has no effect.
+// KeepEphemeral creates an ephemeral znode at path, and recreates it as needed until
+// [EphemeralNode.Close] is called. If another session owns the znode, for example that of
+// a crashed process, KeepEphemeral blocks until the znode is deleted or ctx is done. It
+// returns [zk.ErrNodeExists] if path is a persistent znode. After it returns, ctx has no
+// effect.
 //
-// The znode is not a lock. If two processes keep one path, the process that returns from
-// an outage can, in a rare race, take the znode from the other process, which then waits.
+// Do not use the znode as a lock. If two processes use the same path, a rare race lets
+// one that is recovering from an outage take the znode from the other, which then waits
+// for it to be deleted.
 func KeepEphemeral(ctx context.Context, conn *Connector, path string, data []byte, opts ...Option) (*EphemeralNode, error) {
 	return keepEphemeral(ctx, conn, newBase(nil, path, opts), data)
 }
@@ -69,8 +73,9 @@ func keepEphemeral(ctx context.Context, conn *Connector, b base, data []byte) (*
 	return n, nil
 }
 
-// Set replaces the data, now and in later sessions. If ctx ends first, the change
-// may still take effect.
+// Set replaces the znode's data, and blocks until it is written. The new data is also
+// used whenever the znode is recreated. If ctx is done first, Set returns the context's
+// error, but the change may still take effect. After Close, Set returns [zk.ErrClosed].
 func (n *EphemeralNode) Set(ctx context.Context, data []byte) error {
 	u := newNodeUpdate(data)
 	for updates := n.updates; ; updates = nil {
@@ -86,13 +91,15 @@ func (n *EphemeralNode) Set(ctx context.Context, data []byte) error {
 	}
 }
 
-// Err returns why the znode may be missing, or nil.
+// Err returns nil while the znode is being maintained. Otherwise it returns an error that
+// explains why the znode may be missing.
 func (n *EphemeralNode) Err() error { return n.task.lastErr() }
 
 // Done is like [Cache.Done].
 func (n *EphemeralNode) Done() <-chan struct{} { return n.task.done }
 
-// Close deletes the znode. If ctx ends first, that continues in the background.
+// Close stops maintaining the znode and deletes it. If ctx is done first, Close returns
+// the context's error and the deletion continues in the background.
 func (n *EphemeralNode) Close(ctx context.Context) error {
 	if n.closed.Swap(true) {
 		return nil

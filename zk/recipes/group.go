@@ -27,9 +27,10 @@ type Member struct {
 
 const partySuffix = "__party__"
 
-// JoinGroup makes m a member of the group at path until the result is closed.
-// After an expiry it joins again; see [KeepEphemeral]. [EphemeralNode.Set] changes
-// the member's data or, in the [Kazoo] layout, its id.
+// JoinGroup makes m a member of the group at path until the returned node is closed. It
+// blocks as [KeepEphemeral] does, and the member rejoins automatically after its session
+// expires. [EphemeralNode.Set] changes the member's data or, in the [Kazoo] layout, its
+// id.
 func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts ...Option) (*EphemeralNode, error) {
 	b := newBase(nil, path, opts)
 	name, data := m.ID, m.Data
@@ -45,9 +46,12 @@ func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts
 	return keepEphemeral(ctx, conn, b.at(b.child(name)), data)
 }
 
-// WatchGroup follows the group at path. If onChange is not nil, it receives each
-// member that is found, joins or changes with present set, and each that leaves
-// without. The rules of [WatchNode] apply to it and to ctx.
+// WatchGroup watches the group at path without joining it. It blocks until the current
+// members are loaded.
+//
+// If onChange is not nil, it is called with present set to true for each initial member
+// and whenever a member joins or changes, and with present set to false when one leaves.
+// See [WatchNode] for the scope of ctx and the restrictions on onChange.
 func WatchGroup(ctx context.Context, conn *Connector, path string, onChange func(m Member, present bool),
 	opts ...Option,
 ) (*Group, error) {
@@ -82,8 +86,8 @@ func (g *Group) Members() []Member {
 	return members
 }
 
-// Err is like [Cache.Err]. In the [Kazoo] layout it returns [ErrMalformed] while the
-// group has only members of the other.
+// Err is like [Cache.Err]. In the [Kazoo] layout it also returns [ErrMalformed] while the
+// path contains only members that use the [Curator] layout.
 func (g *Group) Err() error {
 	if err := g.cache.Err(); err != nil || g.layout != Kazoo || len(g.Members()) > 0 {
 		return err
@@ -99,7 +103,7 @@ func (g *Group) Err() error {
 // Done is like [Cache.Done].
 func (g *Group) Done() <-chan struct{} { return g.cache.Done() }
 
-// Close stops following the group.
+// Close stops watching the group.
 func (g *Group) Close() { g.cache.Close() }
 
 // member returns the member that n stands for, if any.

@@ -10,12 +10,12 @@ import (
 	"paddock/zk"
 )
 
-// ErrLost is the cause of a Hold's context when another client has deleted its znode.
-// [Item.Ack] returns it too.
+// ErrLost is the [context.Cause] of [Hold.Context] when another client has deleted the
+// holder's znode. [Item.Ack] returns it when the consumer no longer holds the item.
 var ErrLost = errors.New("recipes: the holder's znode was deleted")
 
-// A Hold is an acquired lock, a semaphore's lease or a leadership. It is safe for
-// concurrent use.
+// A Hold represents ownership of a lock, of one semaphore lease, or of the leadership in
+// an election. It is safe for concurrent use.
 type Hold struct {
 	b        base
 	grants   []grant // in the order of locking
@@ -24,21 +24,27 @@ type Hold struct {
 	endLease context.CancelFunc
 }
 
-// Context returns a context that ends when the Hold may be lost or is released. It
-// ends before the session can time out, so before another caller takes over; see
-// [zk.Client.Lease]. A quick reconnect does not end it.
+// Context returns a context that is canceled when the Hold is released or can no longer
+// be guaranteed. If contact with the ensemble is lost, it is canceled before the session
+// can expire, and therefore before another caller takes over; see [zk.Client.Lease]. It
+// survives a quick reconnect.
 //
-// [context.Cause] returns [zk.ErrLeaseExpired], [ErrLost], the error of the stopped
+// [context.Cause] returns [zk.ErrLeaseExpired], [ErrLost], the error that stopped the
 // client, or context.Canceled after Release.
 func (h *Hold) Context() context.Context { return h.ctx }
 
-// Fence returns the fencing number. It is greater than that of every earlier holder
-// that this one excludes. A process can be paused after it has checked the context,
-// so the guarded resource should refuse a number below the highest that it has seen.
+// Fence returns the Hold's fencing token. It is greater than the token of every earlier
+// holder that conflicts with this one (two readers, for example, do not conflict). Tokens
+// can go backwards if the ensemble is wiped or restored.
+//
+// A process can pause after checking [Hold.Context] and resume after losing the Hold. To
+// be safe, send the token with each write to the protected resource, and have the
+// resource reject any token lower than the highest it has seen.
 func (h *Hold) Fence() int64 { return h.grants[len(h.grants)-1].fence }
 
-// Checks returns operations that make a [zk.Client.Multi] fail with [zk.ErrNoNode]
-// once the Hold's znodes are gone. They fence writes to the ensemble itself.
+// Checks returns operations that make a [zk.Client.Multi] fail with [zk.ErrNoNode] once
+// the Hold's znodes are gone. Add them to a Multi so that its writes are applied only
+// while the caller is still the holder. For external resources, use [Hold.Fence].
 func (h *Hold) Checks() []zk.Op {
 	ops := make([]zk.Op, len(h.grants))
 	for i, g := range h.grants {
@@ -47,12 +53,16 @@ func (h *Hold) Checks() []zk.Op {
 	return ops
 }
 
-// Release ends the context and lets the next caller in. Call it even if the context
-// has ended, because the session may have survived. If ctx is done first, the release
-// continues in the background. It is no error to release a Hold that is gone.
+// Release cancels the Hold's context and deletes its znodes, so that the next waiter can
+// proceed. Call it even if that context is already done, because the session may have
+// survived. Releasing a lost or already released Hold is not an error.
 //
-// The Hold's own context, or one derived from it, will do for ctx. Release then waits
-// until the deadline of ctx, and for at most the session timeout.
+// Release blocks until the znodes are deleted. If ctx is done first, it returns an error
+// and the deletion continues in the background.
+//
+// It is safe to pass the Hold's own context, or one derived from it, as ctx. Release then
+// ignores the Hold's cancellation, and waits no longer than ctx's deadline or the session
+// timeout, whichever comes first.
 func (h *Hold) Release(ctx context.Context) error {
 	h.cancel(nil)
 	h.endLease()

@@ -20,13 +20,15 @@ type IDGenerator struct {
 	last, end int64 // the ids after last and up to end are reserved and unused
 }
 
-// NewIDGenerator returns a generator that reserves block ids at a time. The ids of
-// one generator increase. With a block of 1, so do those of all generators together.
+// NewIDGenerator returns a generator that reserves ids from the counter at path, in
+// batches of size block, which must be at least 1. Each generator returns increasing ids.
+// If block is 1, ids also increase across generators.
 func NewIDGenerator(c *zk.Client, path string, block int, opts ...Option) *IDGenerator {
 	return &IDGenerator{counter: NewCounter(c, path, opts...), block: int64(block), turn: newGate()}
 }
 
-// Next returns a new id. The first is 1. A failed call or an unused block leaves a gap.
+// Next returns a new id, starting from 1. It contacts the server only when it needs a new
+// block. Failed calls and partly used blocks leave gaps in the sequence.
 func (g *IDGenerator) Next(ctx context.Context) (int64, error) {
 	if g.block < 1 {
 		return 0, fmt.Errorf("recipes: a block of %d ids: %w", g.block, zk.ErrBadArguments)

@@ -12,17 +12,18 @@ import (
 	"time"
 )
 
-// An Instance is one provider of a service: Curator's ServiceInstance.
+// An Instance describes one endpoint of a service. It is compatible with Curator's
+// ServiceInstance.
 type Instance struct {
-	Name       string // of the service
+	Name       string // the name of the service
 	ID         string // unique within the service
 	Address    string
 	Port       int             // 0 if there is none
 	SSLPort    int             // 0 if there is none
-	Payload    json.RawMessage // for Curator, an object names its Java class in "@class"
+	Payload    json.RawMessage // application data; for Curator, an object must name its Java class in "@class"
 	URISpec    string          // a template such as "{scheme}://{address}:{port}/api"
 	Registered time.Time
-	Disabled   bool // a Provider does not pick it
+	Disabled   bool // if true, Provider.Pick skips the instance
 }
 
 // HostPort returns Address and Port in the form that net.Dial takes. If there is no

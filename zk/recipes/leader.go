@@ -12,21 +12,23 @@ import (
 	"paddock/zk"
 )
 
-// A LeaderSelector runs a function while its caller leads. It is Curator's
-// LeaderSelector or kazoo's Election.
+// A LeaderSelector takes part in an election and runs a function whenever it is the
+// leader. It is compatible with Curator's LeaderSelector or kazoo's Election.
 type LeaderSelector struct{ lock *Lock }
 
-// NewLeaderSelector returns the election at path. [WithID] names the candidate.
+// NewLeaderSelector returns a candidate for the election at path, which joins when
+// [LeaderSelector.Run] is called. [WithID] names the candidate.
 func NewLeaderSelector(c *zk.Client, path string, opts ...Option) *LeaderSelector {
 	return &LeaderSelector{NewLock(c, path, opts...)}
 }
 
-// Run waits for the leadership and calls lead. The context of lead ends when the
-// leadership may be lost or ctx is done; lead must then return.
+// Run blocks until the candidate is elected, then calls lead. The context passed to lead
+// is canceled when leadership can no longer be guaranteed or ctx is done; lead must then
+// return. When lead returns, Run resigns and rejoins the election.
 //
-// When lead returns, Run gives up the leadership and stands again. Run ends when ctx
-// is done, the client stops, the server refuses a call, or lead fails before its
-// context has ended. Its error is never nil. [Connector.Run] continues in a new session.
+// Run returns when ctx is done, the client stops, the server rejects a request, or lead
+// returns an error before its context is canceled. It always returns a non-nil error.
+// Call it inside [Connector.Run] to continue in a new session.
 func (s *LeaderSelector) Run(ctx context.Context, lead func(context.Context, *Hold) error) error {
 	for {
 		if err := s.term(ctx, lead); err != nil {
@@ -54,11 +56,13 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 	return nil
 }
 
-// A LeaderLatch is a candidate that stands in the background until it is closed.
-// It is Curator's LeaderLatch or kazoo's Election. It is safe for concurrent use.
+// A LeaderLatch takes part in an election in the background until it is closed. It is
+// compatible with Curator's LeaderLatch or kazoo's Election, and is safe for concurrent
+// use.
 //
-// The latch gives up a leadership as soon as it may be lost, and stands again. Use
-// a [LeaderSelector] if the next leader should wait for your work to stop.
+// As soon as its leadership can no longer be guaranteed, the latch resigns and rejoins
+// the election. Use a [LeaderSelector] if the next leader should wait for your work to
+// stop.
 type LeaderLatch struct {
 	task task
 
@@ -67,9 +71,12 @@ type LeaderLatch struct {
 	elected chan struct{} // closed at the next leadership
 }
 
-// NewLeaderLatch joins the election at path. [WithID] names the candidate. The
-// caller must close the latch. It stops with its client, and if the server refuses
-// it: see [LeaderLatch.Done]. The latch of [JoinElection] goes on after both.
+// NewLeaderLatch returns immediately and joins the election at path in the background.
+// [WithID] names the candidate. The caller must close the latch.
+//
+// The latch stops permanently if its client stops or the server rejects one of its
+// requests; see [LeaderLatch.Done]. Use [JoinElection] for a latch that recovers from
+// both.
 func NewLeaderLatch(c *zk.Client, path string, opts ...Option) *LeaderLatch {
 	l := &LeaderLatch{elected: make(chan struct{})}
 	b := newBase(c, path, opts)
@@ -77,8 +84,9 @@ func NewLeaderLatch(c *zk.Client, path string, opts ...Option) *LeaderLatch {
 	return l
 }
 
-// JoinElection is like [NewLeaderLatch], but the latch stands again in each new session and
-// after each error. It returns when the candidate is in line. After that ctx has no effect.
+// JoinElection is like [NewLeaderLatch], but the latch rejoins the election in each new
+// session and after any error. JoinElection blocks until the candidate has joined, not
+// until it is elected. After it returns, ctx has no effect.
 func JoinElection(ctx context.Context, conn *Connector, path string, opts ...Option) (*LeaderLatch, error) {
 	l := &LeaderLatch{elected: make(chan struct{})}
 	err := l.task.start(ctx, conn, func(ctx context.Context, c *zk.Client) error { return l.stand(ctx, newBase(c, path, opts)) })
@@ -113,14 +121,15 @@ func (l *LeaderLatch) current() (*Hold, <-chan struct{}) {
 	return nil, l.elected
 }
 
-// IsLeader reports whether the latch leads now.
+// IsLeader reports whether the latch is currently the leader.
 func (l *LeaderLatch) IsLeader() bool {
 	h, _ := l.current()
 	return h != nil
 }
 
-// Await waits until the latch leads. The caller need not release the Hold, but may
-// do so to step down and stand again. If the latch has stopped, Await returns its Err.
+// Await blocks until the latch is the leader or ctx is done. The caller need not release
+// the returned Hold, but may do so to resign and rejoin the election. If the latch stops,
+// Await returns the error from [LeaderLatch.Err].
 func (l *LeaderLatch) Await(ctx context.Context) (*Hold, error) {
 	for {
 		h, elected := l.current()
@@ -140,12 +149,14 @@ func (l *LeaderLatch) Await(ctx context.Context) (*Hold, error) {
 	}
 }
 
-// Err returns why the latch is not a candidate, or nil. After Close it is context.Canceled,
-// or [zk.ErrClosed] for the latch of [JoinElection].
+// Err returns the error that is keeping the latch out of the election, or nil. After
+// Close it returns context.Canceled, or [zk.ErrClosed] if the latch was created by
+// [JoinElection].
 func (l *LeaderLatch) Err() error { return l.task.lastErr() }
 
 // Done returns a channel that is closed when the latch has stopped. Err then says why.
 func (l *LeaderLatch) Done() <-chan struct{} { return l.task.done }
 
-// Close leaves the election. Without a connection, the znode is deleted later.
+// Close leaves the election, resigning if the latch is the leader. If the client is
+// disconnected, the candidate's znode is deleted later, in the background.
 func (l *LeaderLatch) Close() { l.task.stop() }

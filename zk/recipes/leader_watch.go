@@ -9,13 +9,18 @@ import (
 	"paddock/internal/data/contender"
 )
 
-// A LeaderWatcher follows the leader of an election, without being a candidate. Like every
-// cache it may lag, so only a [Hold] proves a leadership. It is safe for concurrent use.
+// A LeaderWatcher tracks the leader of an election without taking part in it. Like any
+// cache it may be stale, so only a [Hold] proves leadership. It is safe for concurrent
+// use.
 type LeaderWatcher struct{ cache *Cache }
 
-// WatchLeader follows the election or the exclusive lock at path, in either layout. If
-// onChange is not nil, it receives the id of each leader with present set. It is called
-// without when the last candidate has left. The rules of [WatchNode] apply to it and to ctx.
+// WatchLeader watches the election or exclusive lock at path, in either [Layout]. It
+// blocks until the current candidates are loaded.
+//
+// If onChange is not nil, it is called with the id of the current leader, if any, and of
+// each later one. In these calls, present is true. When the last candidate leaves,
+// onChange is called with present set to false. See [WatchNode] for the scope of ctx and
+// the restrictions on onChange.
 func WatchLeader(ctx context.Context, conn *Connector, path string, onChange func(id string, present bool)) (*LeaderWatcher, error) {
 	w := &LeaderWatcher{&Cache{root: path, scope: childrenOnly, complete: true}}
 	var last Node
@@ -32,7 +37,8 @@ func WatchLeader(ctx context.Context, conn *Connector, path string, onChange fun
 	return w, nil
 }
 
-// Leader returns what the leader has passed to [WithID], if there is a leader.
+// Leader returns the id that the current leader set with [WithID]. If there is no leader,
+// present is false.
 func (w *LeaderWatcher) Leader() (id string, present bool) {
 	first, present := w.first()
 	return string(first.Data), present
@@ -57,5 +63,5 @@ func (w *LeaderWatcher) Err() error { return w.cache.Err() }
 // Done is like [Cache.Done].
 func (w *LeaderWatcher) Done() <-chan struct{} { return w.cache.Done() }
 
-// Close stops following the election.
+// Close stops watching the election.
 func (w *LeaderWatcher) Close() { w.cache.Close() }

@@ -11,19 +11,19 @@ import (
 	"paddock/zk"
 )
 
-// ErrBusy is the error of a TryAcquire that would have to wait.
+// ErrBusy is returned by TryAcquire when it would have to wait for another caller.
 var ErrBusy = errors.New("recipes: held or awaited by another caller")
 
-// A Lock is a fair lock: callers get it in the order of their arrival. It is safe
-// for concurrent use. Like a sync.Mutex it is not reentrant, so it also excludes
-// the goroutines of one client.
+// A Lock is a fair distributed lock: callers acquire it in arrival order. It is safe for
+// concurrent use. Like a sync.Mutex it is not reentrant, so goroutines that share a
+// client also exclude each other.
 type Lock struct {
 	dirs   []base // in the order of locking
 	marker contender.Marker
 }
 
-// NewLock returns the exclusive lock at path. It is Curator's InterProcessMutex
-// or kazoo's Lock.
+// NewLock returns the exclusive lock at path. It is compatible with Curator's
+// InterProcessMutex or kazoo's Lock.
 func NewLock(c *zk.Client, path string, opts ...Option) *Lock {
 	return &Lock{[]base{newBase(c, path, opts)}, contender.Lock}
 }
@@ -34,15 +34,15 @@ func NewReadLock(c *zk.Client, path string, opts ...Option) *Lock {
 	return &Lock{[]base{newBase(c, path, opts)}, contender.Read}
 }
 
-// NewWriteLock returns the exclusive side of the read/write lock at path. The pair
-// is Curator's InterProcessReadWriteLock, or kazoo's ReadLock and WriteLock.
+// NewWriteLock returns the exclusive side of the read/write lock at path. The pair is
+// compatible with Curator's InterProcessReadWriteLock, or kazoo's ReadLock and WriteLock.
 func NewWriteLock(c *zk.Client, path string, opts ...Option) *Lock {
 	return &Lock{[]base{newBase(c, path, opts)}, contender.Write}
 }
 
-// NewMultiLock returns a lock that holds the exclusive locks at all paths, or none.
-// It takes them in sorted order, so two such locks cannot deadlock. Its fencing
-// number is valid for each path.
+// NewMultiLock returns a lock that holds the exclusive locks at all paths, or none. It
+// takes them in sorted order, so two such locks cannot deadlock. Its fencing token
+// ([Hold.Fence]) is valid for every path.
 func NewMultiLock(c *zk.Client, paths []string, opts ...Option) *Lock {
 	l := &Lock{marker: contender.Lock}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
@@ -51,11 +51,13 @@ func NewMultiLock(c *zk.Client, paths []string, opts ...Option) *Lock {
 	return l
 }
 
-// Acquire waits for the lock. The caller must release the Hold. After Acquire
-// returns, ctx does not affect the Hold.
+// Acquire blocks until it has the lock, and returns an error if ctx is done or the client
+// stops first. The caller must release the Hold. After Acquire returns, ctx does not
+// affect the Hold.
 func (l *Lock) Acquire(ctx context.Context) (*Hold, error) { return l.acquire(ctx, true) }
 
-// TryAcquire is like [Lock.Acquire], but returns [ErrBusy] if another caller is ahead.
+// TryAcquire is like [Lock.Acquire], but returns [ErrBusy] instead of waiting behind
+// another caller.
 func (l *Lock) TryAcquire(ctx context.Context) (*Hold, error) { return l.acquire(ctx, false) }
 
 func (l *Lock) acquire(ctx context.Context, wait bool) (*Hold, error) {

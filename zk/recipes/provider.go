@@ -15,8 +15,8 @@ import (
 // ErrNoInstance means that every instance of a service is gone, disabled or marked down.
 var ErrNoInstance = errors.New("recipes: no instance is available")
 
-// A Provider balances calls among the instances of a service. It works on a [Cache],
-// so it keeps the last known instances while no server answers. It is safe for
+// A Provider balances calls among the instances of a service. It is backed by a [Cache],
+// so it keeps the last known instances while the ensemble is unreachable. It is safe for
 // concurrent use.
 type Provider struct {
 	cache  *Cache
@@ -48,7 +48,8 @@ func Random() Strategy {
 	return func(list []Instance) Instance { return list[rand.N(len(list))] }
 }
 
-// Sticky returns a Strategy that keeps the pick of s for as long as it is available.
+// Sticky returns a Strategy that picks an instance with s, and keeps returning that
+// instance for as long as it is available.
 func Sticky(s Strategy) Strategy {
 	var id string
 	return func(list []Instance) Instance {
@@ -61,8 +62,9 @@ func Sticky(s Strategy) Strategy {
 	}
 }
 
-// Provider loads the instances of a service, and follows them until Close. A nil
-// strategy means [RoundRobin]. After it returns, ctx has no effect.
+// Provider returns a [Provider] that watches the instances of a service until it is
+// closed. A nil strategy means [RoundRobin]. The call blocks until the instances are
+// loaded. After it returns, ctx has no effect.
 func (r *Registry) Provider(ctx context.Context, service string, strategy Strategy) (*Provider, error) {
 	if err := checkNames(service); err != nil {
 		return nil, err
@@ -78,7 +80,8 @@ func (r *Registry) Provider(ctx context.Context, service string, strategy Strate
 	return p, nil
 }
 
-// Pick returns an available instance or [ErrNoInstance]. It asks no server.
+// Pick returns an available instance chosen by the Provider's [Strategy], or
+// [ErrNoInstance] if there is none. It does not contact a server.
 func (p *Provider) Pick() (Instance, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -93,8 +96,9 @@ func (p *Provider) Pick() (Instance, error) {
 	return p.strategy(p.available), nil
 }
 
-// MarkDown keeps this Provider from picking an instance for d, as after a failed
-// call. A crashed instance stays registered until its session expires.
+// MarkDown stops this Provider from picking the instance for the duration d. Call it when
+// a request to the instance fails, because a crashed instance stays registered until its
+// session expires.
 func (p *Provider) MarkDown(in Instance, d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -116,7 +120,7 @@ func (p *Provider) Err() error { return p.cache.Err() }
 // Done is like [Cache.Done].
 func (p *Provider) Done() <-chan struct{} { return p.cache.Done() }
 
-// Close stops following the service.
+// Close stops watching the service.
 func (p *Provider) Close() { p.cache.Close() }
 
 func (p *Provider) apply(changes []Change) {

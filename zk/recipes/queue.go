@@ -12,7 +12,8 @@ import (
 	"paddock/zk"
 )
 
-// ErrEmpty means that a queue has no item that is due and not held by a consumer.
+// ErrEmpty is returned by TryTake when no item is available: the queue is empty, or its
+// items are held by consumers or not yet due.
 var ErrEmpty = errors.New("recipes: no item is available")
 
 // queue is what the four queues share. Its path is the parent of the items.
@@ -48,12 +49,14 @@ func newQueue(b base, kind queueKind) *queue {
 	return q
 }
 
-// Take waits for an item and claims it. The caller must then call [Item.Ack],
-// [Item.Release] or [Item.Requeue].
+// Take blocks until an item is available or ctx is done. It claims the item, so that no
+// other consumer receives it. The caller must then call [Item.Ack], [Item.Release] or
+// [Item.Requeue].
 //
-// If a znode is not a valid item or cannot be read, Take fails with [ErrMalformed].
-// The znode remains, and later calls skip it until it is mended. Take also fails so,
-// once, if no item is available and those of another [Layout] wait.
+// If the next znode is not a valid item or cannot be read, Take returns [ErrMalformed].
+// The znode stays in the queue, and later calls skip it until it is fixed. Take also
+// returns ErrMalformed once if no item is available but the queue contains items written
+// with a different [Layout].
 func (q *queue) Take(ctx context.Context) (*Item, error) {
 	defer q.backlog.use()()
 	item, err := q.look(ctx)
@@ -76,17 +79,24 @@ func (q *queue) TryTake(ctx context.Context) (*Item, error) {
 	}
 }
 
-// Consume takes one item after another and calls work. The context of work ends when
-// the item may be lost or ctx is done; work must then return. If work succeeds, Consume
-// acknowledges the item. If it fails before its context has ended, Consume requeues the
-// item, and pauses for up to a second. If an ACL or a quota refuses that, the item keeps its
-// place, and this queue skips it for five seconds. The function work may also end the item itself,
-// as with [Item.RequeueAfter].
+// Consume takes items in a loop and calls work for each, one at a time. The context
+// passed to work is canceled when the claim on the item can no longer be guaranteed or
+// ctx is done; work must then return.
 //
-// Consume goes on after a failure of work, an item that it has lost, and [ErrMalformed].
-// It passes these errors to report, which may be nil. It ends when ctx is done, the
-// client stops, or the server refuses the consumer. Its error is never nil. Call it in
-// [Connector.Run] to go on in a new session.
+// Unless work has already acknowledged, released or requeued the item, for example with
+// [Item.RequeueAfter], its result determines what happens next:
+//   - If work returns nil, Consume acknowledges the item.
+//   - If work fails before its context is canceled, Consume requeues the item and pauses
+//     for up to a second. If an ACL or a quota prevents requeuing, the item keeps its
+//     position, and this consumer skips it for five seconds.
+//   - If work fails after its context is canceled, Consume releases the item.
+//
+// Errors from work, lost items and [ErrMalformed] do not stop the loop. Consume passes
+// them to report, if it is not nil.
+//
+// Consume returns when ctx is done, the client stops, or the server rejects the
+// consumer's requests. It always returns a non-nil error. Call it inside [Connector.Run]
+// to continue in a new session.
 func (q *queue) Consume(ctx context.Context, work func(context.Context, *Item) error, report func(error)) error {
 	if report == nil {
 		report = func(error) {}
@@ -121,8 +131,8 @@ func (q *queue) Consume(ctx context.Context, work func(context.Context, *Item) e
 	}
 }
 
-// Len returns the number of items, including those that are held or not due. The
-// items of one putMulti of Curator count as one.
+// Len returns the number of items, including those held by consumers or not yet due. A
+// batch added with Curator's putMulti counts as one item.
 func (q *queue) Len(ctx context.Context) (int, error) {
 	entries, err := q.entries(ctx)
 	return len(entries), err

@@ -14,13 +14,14 @@ import (
 	"paddock/zk"
 )
 
-// An Item is an element of a queue that one consumer holds.
+// An Item is a queue element that a consumer has claimed with Take, TryTake or Consume.
 type Item struct {
 	Data []byte
-	ID   string // only in an [IDQueue]
+	ID   string // set only by an [IDQueue]
 
-	// Attempts is 1 for a new item, and grows with each Requeue or RequeueAfter of this
-	// package. Neither a Release nor the end of a consumer's session counts.
+	// Attempts is 1 for a new item, and increases by one with each call to this package's
+	// Requeue or RequeueAfter. It does not increase when the item is redelivered after
+	// Release or after a consumer's session ends.
 	Attempts int
 
 	claim    *claim
@@ -32,40 +33,47 @@ type Item struct {
 	ended    atomic.Bool
 }
 
-// Context returns a context that ends before the session can expire and another
-// consumer can receive the item. Its causes are those of [Hold.Context]. It also ends
-// with Ack, Release or Requeue, and the caller must call one of these in any case.
+// Context returns a context that is canceled before the session can expire, and therefore
+// before the item is redelivered to another consumer. It has the same cancellation causes
+// as [Hold.Context]. Ack, Release and Requeue also cancel it, and the caller must call
+// one of them even if the context is already done.
 //
-// These three accept the item's own context, or one derived from it. They then wait until
-// its deadline, and for at most the session timeout.
+// It is safe to pass this context, or one derived from it, to those methods. They then
+// ignore the item's cancellation, and wait no longer than the context's deadline or the
+// session timeout, whichever comes first.
 func (it *Item) Context() context.Context { return it.ctx }
 
-// Ack removes the item from the queue. It succeeds at most once among all
-// consumers. The error is [ErrLost] if the claim or the item is gone. If ctx ends
-// first, the removal continues in the background.
+// Ack acknowledges the item and removes it from the queue. It succeeds at most once per
+// item across all consumers. It returns [ErrLost] if the consumer's claim or the item no
+// longer exists. If ctx is done first, Ack returns the context's error and the removal
+// continues in the background.
 func (it *Item) Ack(ctx context.Context) error {
 	return it.end(ctx, func(ctx context.Context) error { return it.claim.end(ctx, it.ack) })
 }
 
-// Release returns the item to its place in the queue. If ctx ends first, that
-// continues in the background. After Ack or Requeue it does nothing, so it can be deferred.
+// Release makes the item available to consumers again, at its original position in the
+// queue. If ctx is done first, Release returns the context's error and finishes in the
+// background. After Ack or Requeue it does nothing, so it is safe to defer.
 func (it *Item) Release(ctx context.Context) error {
 	return ignore(it.end(ctx, func(ctx context.Context) error { return it.claim.end(ctx) }), ErrLost)
 }
 
-// Requeue moves the item to the end of the queue, so that a job that fails does not block
-// the others. In a [DelayQueue] the item becomes due now. Where there are priorities, it
-// gets that of the last item. It keeps its id and its ACL; if the consumer may not see
-// all of that ACL, the item gets the one of [WithACL]. If that is the open ACL, Requeue
-// fails with [zk.ErrNoAuth] instead.
+// Requeue atomically moves the item to the back of the queue, so that a failing job does
+// not block the others. In a [DelayQueue] the item becomes due now. In a queue with
+// priorities, it takes the priority of the last item.
 //
-// Requeue is one transaction, and otherwise like Ack. If the server refuses it, the item
-// returns to its place.
+// The item keeps its id and its ACL. If the server hides part of that ACL from the
+// consumer, the item gets the ACL set by [WithACL] instead. If that is [zk.OpenACL], the
+// default, Requeue returns [zk.ErrNoAuth] rather than expose the item.
+//
+// Requeue handles ctx and returns [ErrLost] as [Item.Ack] does. If the server rejects the
+// move, the item is released at its original position.
 func (it *Item) Requeue(ctx context.Context) error { return it.RequeueAfter(ctx, 0) }
 
-// RequeueAfter is like Requeue, but no consumer receives the item before the delay has passed
-// by that consumer's clock. Other items pass it meanwhile. Consumers of Curator, kazoo and
-// earlier versions of this package respect the delay only in a [DelayQueue].
+// RequeueAfter is like Requeue, but no consumer receives the item until delay has
+// elapsed, according to that consumer's clock. Later items can be delivered in the
+// meantime. Consumers that use Curator, kazoo or an earlier version of this package
+// respect the delay only in a [DelayQueue].
 func (it *Item) RequeueAfter(ctx context.Context, delay time.Duration) error {
 	return it.end(ctx, func(ctx context.Context) error {
 		add, err := it.successor(ctx, delay)

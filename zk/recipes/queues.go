@@ -11,19 +11,22 @@ import (
 	"paddock/zk"
 )
 
-// WithLockPath sets where the consumers of a queue claim its items: the lockPath
-// of Curator's QueueBuilder. The default is the queue's path followed by "-locks".
+// WithLockPath sets the path under which a queue's consumers record their claims on
+// items. It corresponds to lockPath in Curator's QueueBuilder. The default is the queue's
+// path followed by "-locks".
 //
-// In the [Kazoo] layout a queue is a LockingQueue, which has its own place for
-// claims. With this option it is kazoo's plain Queue.
+// In the [Kazoo] layout, this option also selects the queue's format. Without it, the
+// queue is compatible with kazoo's LockingQueue, which stores claims under the queue's
+// own path. With it, the queue is compatible with kazoo's plain Queue.
 func WithLockPath(path string) Option { return func(o *options) { o.lockPath = path } }
 
-// A Queue passes items to consumers, oldest first, like Curator's DistributedQueue.
-// An item stays in the queue until a consumer acknowledges it. If the consumer's
-// session ends first, another consumer receives the item again.
+// A Queue delivers items to consumers, oldest first, like Curator's DistributedQueue. An
+// item stays in the queue until a consumer acknowledges it. If the consumer's session
+// ends first, the item is redelivered to another consumer.
 //
-// All queues are safe for concurrent use. A consumer should keep its queue: from the
-// second item on, that follows the changes instead of listing the items.
+// All queue types are safe for concurrent use. Reuse a Queue rather than creating one per
+// item: after the first item, it watches for changes instead of listing all items on each
+// call.
 type Queue struct{ *queue }
 
 // NewQueue returns the queue at path.
@@ -31,9 +34,12 @@ func NewQueue(c *zk.Client, path string, opts ...Option) *Queue {
 	return &Queue{newQueue(newBase(c, path, opts), plainQueue)}
 }
 
-// Put adds an item, exactly once if it succeeds. If ctx or the session ends first,
-// the item was added at most once. Without the permissions to create and delete a
-// receipt in the lock path, a lost reply gives [ErrUnknownOutcome].
+// Put adds an item to the queue. If it returns nil, the item was added exactly once. If
+// ctx is done or the session ends first, the item was added at most once.
+//
+// To recover from a lost reply, Put creates a receipt (a temporary znode) under the lock
+// path; see [WithLockPath]. Without permission to create and delete znodes there, it
+// returns [ErrUnknownOutcome] when a reply is lost.
 func (q *Queue) Put(ctx context.Context, data []byte) error {
 	if q.layout == Kazoo {
 		return q.put(ctx, "100-", data) // kazoo's default priority
@@ -41,8 +47,8 @@ func (q *Queue) Put(ctx context.Context, data []byte) error {
 	return q.put(ctx, "", data)
 }
 
-// A PriorityQueue is like a [Queue], but items with a lower number come first. It
-// is Curator's DistributedPriorityQueue.
+// A PriorityQueue is like a [Queue], but items with a lower priority value are delivered
+// first. It is compatible with Curator's DistributedPriorityQueue.
 type PriorityQueue struct{ *queue }
 
 // NewPriorityQueue returns the priority queue at path.
@@ -63,25 +69,28 @@ func (q *PriorityQueue) Put(ctx context.Context, data []byte, priority int32) er
 	return q.put(ctx, fmt.Sprintf("1%08X", priority), data)
 }
 
-// A DelayQueue is like a [Queue], but holds each item back until it is due by the
-// consumer's clock. It is Curator's DistributedDelayQueue, and has no [Kazoo] layout.
+// A DelayQueue is like a [Queue], but delivers each item only once it is due, according
+// to the consumer's clock. It is compatible with Curator's DistributedDelayQueue. In the
+// [Kazoo] layout, its methods return [errors.ErrUnsupported].
 type DelayQueue struct{ *queue }
 
-// NewDelayQueue returns the delaying queue at path.
+// NewDelayQueue returns the [DelayQueue] at path.
 func NewDelayQueue(c *zk.Client, path string, opts ...Option) *DelayQueue {
 	return &DelayQueue{newQueue(newBase(c, path, opts), delayQueue)}
 }
 
-// Put is like [Queue.Put]. It rounds due up to a millisecond.
+// Put is like [Queue.Put], but the item is not delivered before due, which is rounded up
+// to a whole millisecond.
 func (q *DelayQueue) Put(ctx context.Context, data []byte, due time.Time) error {
 	return q.put(ctx, dueLabel(due.Add(time.Millisecond-1)), data)
 }
 
-// An IDQueue is like a [Queue], but an item has an id by which it can be removed.
-// It is Curator's DistributedIdQueue, and has no [Kazoo] layout.
+// An IDQueue is like a [Queue], but each item has an id by which it can be removed. It is
+// compatible with Curator's DistributedIdQueue. In the [Kazoo] layout, its methods return
+// [errors.ErrUnsupported].
 type IDQueue struct{ *queue }
 
-// NewIDQueue returns the queue with ids at path.
+// NewIDQueue returns the [IDQueue] at path.
 func NewIDQueue(c *zk.Client, path string, opts ...Option) *IDQueue {
 	return &IDQueue{newQueue(newBase(c, path, opts), idQueue)}
 }

@@ -1,15 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package recipes builds locks, elections, barriers, queues, counters, caches and
-// service discovery on a [zk.Client]. It works with paddock and Apache ZooKeeper.
+// Package recipes builds locks, elections, barriers, queues, counters, caches and service
+// discovery on a [zk.Client]. It works with paddock and Apache ZooKeeper.
 //
-// A recipe keeps its znodes at one path, and creates the missing parents. The
-// znodes are those of Apache Curator or, with [WithLayout], those of kazoo. So
-// programs in Go, Java and Python can share a recipe.
+// A recipe keeps its znodes at one path, and creates any missing parents. It names and
+// encodes them as Apache Curator does or, with [WithLayout], as kazoo does, so Go, Java
+// and Python programs can share a recipe.
 //
-// A call continues after a lost connection, unless its documentation says
-// otherwise. It fails when its context is done or the client stops. A call that fails
-// waits up to 250 ms for the deletion of each of its znodes, which then continues in the background.
+// # Failures
+//
+// Calls retry after a lost connection unless their documentation says otherwise. A call
+// fails when its context is done or the client stops. A failed call cleans up its znodes:
+// it waits up to 250 ms for each deletion, then lets it finish in the background. To keep
+// working after a session expires, use a [Connector].
+//
+// Errors may be wrapped, so test for them with [errors.Is].
+//
+// # Receipts
+//
+// If the connection breaks during a write, the client cannot tell whether the server
+// applied it. To apply such a write exactly once, [Barrier], [Value], [Counter] and the
+// queues' Put methods use a receipt: a uniquely named ephemeral znode that is created in
+// the same transaction as the write and deleted afterwards. If the receipt exists after a
+// reconnect, the write succeeded. If an ACL or a quota forbids the receipt, the write
+// proceeds without one, and a lost reply may result in [ErrUnknownOutcome].
 package recipes
 
 import (
@@ -26,8 +40,8 @@ type Layout int
 
 // The layouts.
 const (
-	Curator Layout = iota // Apache Curator's, the default; a recipe's own directory is a container
-	Kazoo                 // kazoo's; it has no containers
+	Curator Layout = iota // Apache Curator's layout, the default; a recipe's own directory is a container znode
+	Kazoo                 // kazoo's layout, which uses no container znodes
 )
 
 // An Option configures a recipe.
@@ -49,8 +63,9 @@ func WithLayout(l Layout) Option { return func(o *options) { o.layout = l } }
 // default is [zk.OpenACL].
 func WithACL(acl []zk.ACL) Option { return func(o *options) { o.acl = acl } }
 
-// WithParentACL sets the access control list of the parents that a recipe creates, including
-// its own directory. It must let the caller create children. The default is that of [WithACL].
+// WithParentACL sets the access control list of the parents that a recipe creates,
+// including its own directory. It must let the caller create children. The default is the
+// ACL set by [WithACL].
 func WithParentACL(acl []zk.ACL) Option { return func(o *options) { o.dirACL = acl } }
 
 // WithID names the caller in a lock, a semaphore, an election or a barrier. The

@@ -26,9 +26,10 @@ func NewRegistry(conn *Connector, path string, opts ...Option) *Registry {
 	return &Registry{conn, newBase(nil, path, opts), opts}
 }
 
-// Register lists an instance until the result is closed or the process ends. After
-// an expiry it registers again; see [KeepEphemeral]. By default the ID is a random
-// UUID, and Registered is the current time.
+// Register adds an instance to the registry until the returned Registration is closed or
+// the process exits. It blocks as [KeepEphemeral] does, and the instance is registered
+// again automatically after its session expires. The instance's ID defaults to a random
+// UUID, and Registered to the current time.
 func (r *Registry) Register(ctx context.Context, in Instance) (*Registration, error) {
 	if in.ID == "" {
 		in.ID = Curator.uuid()
@@ -44,8 +45,10 @@ func (r *Registry) Register(ctx context.Context, in Instance) (*Registration, er
 	return &Registration{node, in}, nil
 }
 
-// RegisterPermanent lists an instance until [Registry.Unregister], for a service
-// that is not a client itself. It replaces a permanent instance with the same ID.
+// RegisterPermanent adds an instance that stays registered until [Registry.Unregister] is
+// called. Use it for a service that is not itself a ZooKeeper client. The instance must
+// have a Name and an ID. It replaces a permanent instance with the same ID; if the
+// existing instance is not permanent, the error is [zk.ErrNodeExists].
 func (r *Registry) RegisterPermanent(ctx context.Context, in Instance) error {
 	path, data, err := r.encode(&in, permanentService)
 	if err != nil {
@@ -89,7 +92,8 @@ func (r *Registry) Services(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// Instances reads the instances of a service once; see [Provider.Instances].
+// Instances returns the current instances of a service, as [Provider.Instances] does, but
+// does not keep watching them.
 func (r *Registry) Instances(ctx context.Context, service string) ([]Instance, error) {
 	p, err := r.Provider(ctx, service, nil)
 	if err != nil {
@@ -138,11 +142,13 @@ func (reg *Registration) Update(ctx context.Context, in Instance) error {
 	return reg.node.Set(ctx, data)
 }
 
-// Err returns why the instance may be missing from the registry, or nil.
+// Err returns nil while the registration is being maintained. Otherwise it returns an
+// error that explains why the instance may be missing from the registry.
 func (reg *Registration) Err() error { return reg.node.Err() }
 
 // Done is like [Cache.Done].
 func (reg *Registration) Done() <-chan struct{} { return reg.node.Done() }
 
-// Close removes the instance. If ctx ends first, that continues in the background.
+// Close removes the instance from the registry. If ctx is done first, Close returns the
+// context's error and the removal continues in the background.
 func (reg *Registration) Close(ctx context.Context) error { return reg.node.Close(ctx) }

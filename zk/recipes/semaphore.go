@@ -13,8 +13,8 @@ import (
 	"paddock/zk"
 )
 
-// A Semaphore admits a limited number of holders, in the order of their arrival. It
-// is Curator's InterProcessSemaphoreV2 or kazoo's Semaphore. It is safe for
+// A Semaphore admits a limited number of holders, in the order of their arrival. It is
+// compatible with Curator's InterProcessSemaphoreV2 or kazoo's Semaphore. It is safe for
 // concurrent use.
 type Semaphore struct {
 	guard  base // a lock: only its holder adds a lease
@@ -31,9 +31,10 @@ const (
 // kazooGuard follows the path of kazoo's semaphore in that of its lock.
 const kazooGuard = "-__lock__"
 
-// NewSemaphore returns the semaphore at path. All its users must have the same
-// limit. Only the layout [Kazoo] stores the limit, and refuses a different one.
-// A caller that meets a holder of the other layout fails with [ErrMalformed].
+// NewSemaphore returns the semaphore at path, which admits up to limit holders. All its
+// users must pass the same limit. Only the [Kazoo] layout enforces this: it stores the
+// limit, and Acquire fails on a mismatch. Acquire returns [ErrMalformed] if it finds a
+// holder that uses a different [Layout].
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
 	b := newBase(c, path, opts)
 	if b.layout == Kazoo {
@@ -42,8 +43,9 @@ func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semapho
 	return &Semaphore{b.at(b.child(guardName)), b.at(b.child(leasesName)), limit}
 }
 
-// Acquire waits for one lease. The caller must release the Hold. After Acquire
-// returns, ctx does not affect the Hold.
+// Acquire blocks until it has a lease, one of the semaphore's slots, and returns an error
+// if ctx is done or the client stops first. The caller must release the Hold. After
+// Acquire returns, ctx does not affect the Hold.
 func (s *Semaphore) Acquire(ctx context.Context) (*Hold, error) { return s.acquire(ctx, true) }
 
 // TryAcquire is like [Semaphore.Acquire], but returns [ErrBusy] if no lease is free

@@ -10,14 +10,16 @@ import (
 	"paddock/zk"
 )
 
-// A Value is a byte string that processes change atomically, like Curator's
-// SharedValue and DistributedAtomicValue. A missing znode is an empty value. Use
-// [WatchNode] to follow its changes. A Value is safe for concurrent use.
+// A Value is a shared byte string that is updated atomically, like Curator's SharedValue
+// and DistributedAtomicValue. A missing znode reads as an empty value. Use [WatchNode] to
+// watch for changes. A Value is safe for concurrent use.
 //
-// A change that succeeds was applied exactly once. If the context or the session
-// ends first, it was applied at most once. A change needs only the permissions to read
-// and write. Without those to create and delete a child, which serves as a receipt, a
-// lost reply may give [ErrUnknownOutcome].
+// A successful update was applied exactly once. If the context is done or the session
+// ends first, the update was applied at most once.
+//
+// An update requires only read and write permission. To recover from a lost reply, it
+// also creates a receipt (a temporary child znode). Without permission to create and
+// delete children, it may return [ErrUnknownOutcome] when a reply is lost.
 type Value struct {
 	base
 	receipts *receipts
@@ -60,9 +62,9 @@ func (v *Value) CompareAndSwap(ctx context.Context, old, data []byte) (bool, err
 	return err == nil, ignore(err, errDiffers)
 }
 
-// Update replaces the value with the result of f. It calls f again if another
-// change comes first, after a pause that grows. If f fails, Update changes nothing and
-// returns that error.
+// Update calls f with the current value and atomically stores the result. If another
+// writer changes the value first, Update backs off and calls f again, so f must be safe
+// to repeat. If f returns an error, Update changes nothing and returns that error.
 func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) error {
 	for pace := newBackoff(); ; {
 		old, stat, err := v.read(ctx)
