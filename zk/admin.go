@@ -44,16 +44,25 @@ func (c *Client) GetConfigWatch(ctx context.Context) ([]byte, Stat, <-chan Event
 	return resp.Data, resp.Stat, events, nil
 }
 
-// A Reconfiguration describes a change of the ensemble. Set either Joining and
-// Leaving, or Members.
+// A Reconfiguration describes a change to the ensemble's membership. Set Joining, Leaving
+// or both for an incremental change, or set Members to replace the whole membership.
+//
+// Always set Version. An omitted Version means version 0, not any version, so
+// [Client.Reconfig] fails with [ErrBadVersion] unless the configuration is at version 0.
 type Reconfiguration struct {
-	Joining []string // "server.N=host:port:port[:role];[host:]port"
-	Leaving []string // server ids
+	Joining []string // servers to add, as "server.N=host:port:port[:role];[host:]port"
+	Leaving []string // ids of the servers to remove
 	Members []string // all servers, in the format of Joining
-	Version int64    // the expected current version, or -1 for any
+	Version int64    // the expected version, from Client.GetConfig, or -1 for any
 }
 
-// Reconfig changes the ensemble and returns its new configuration.
+// Reconfig changes the ensemble's membership and returns the new configuration, in the
+// format of [Client.GetConfig].
+//
+// It returns [ErrBadVersion] if r.Version is neither -1 nor the current version,
+// [ErrReconfigDisabled] unless the servers have reconfigEnabled=true,
+// [ErrReconfigInProgress] if another change is pending, and [ErrNewConfigNoQuorum] if the
+// new membership would have no quorum.
 func (c *Client) Reconfig(ctx context.Context, r Reconfiguration) ([]byte, Stat, error) {
 	list := func(l []string) string {
 		if len(l) == 0 {

@@ -54,8 +54,9 @@ func unsent[T any](c *Client, err error) *Future[T] {
 // runs calls in the order in which they were started, whether they are asynchronous
 // or not. The context applies to the whole call, as it does for [Client.Get].
 //
-// Async copies the data of op. It does not limit the number of unfinished calls;
-// a few hundred keep a connection busy. Every Op but [CheckOp] is valid.
+// Async copies op's data, so the caller may reuse the buffer. It does not limit the
+// number of unfinished calls; a few hundred keep a connection busy. Every Op but
+// [CheckOp] is valid.
 func (c *Client) Async(ctx context.Context, op Op) *Future[OpResult] {
 	r, events, err := c.begin(ctx, &op)
 	if err != nil {
@@ -115,12 +116,12 @@ func (c *Client) result(r *request, events <-chan Event) (OpResult, error) {
 	return res, nil
 }
 
-// AsyncMulti starts a [Client.Multi] in the way of [Client.Async].
+// AsyncMulti is the asynchronous form of [Client.Multi]; see [Client.Async].
 func (c *Client) AsyncMulti(ctx context.Context, ops ...Op) *Future[[]OpResult] {
 	return c.multi(ctx, proto.OpMulti, ops)
 }
 
-// AsyncMultiRead starts a [Client.MultiRead] in the way of [Client.Async].
+// AsyncMultiRead is the asynchronous form of [Client.MultiRead]; see [Client.Async].
 func (c *Client) AsyncMultiRead(ctx context.Context, ops ...Op) *Future[[]OpResult] {
 	return c.multi(ctx, proto.OpMultiRead, ops)
 }

@@ -43,8 +43,9 @@ func (a *auth) settle(err error) {
 
 type digest struct{ user, password string }
 
-// WithDigest adds a credential of the scheme "digest", as [Client.AddAuth] does. It
-// precedes the first request on every connection. The option may be repeated.
+// WithDigest adds a credential for the "digest" scheme, as [Client.AddAuth] does. The
+// client sends it before the first request on every connection. Repeat the option to add
+// several credentials. [Connect] fails if user contains a colon.
 func WithDigest(user, password string) Option {
 	return func(o *options) { o.digests = append(o.digests, digest{user, password}) }
 }
@@ -60,12 +61,12 @@ func (o *options) firstAuths() (auths []*auth, err error) {
 	return auths, nil
 }
 
-// AddAuth sends a credential to the server, and again after each reconnect. For
-// the scheme "digest", data is "user:password". If a server refuses the
-// credential, the client stops with [ErrAuthFailed]. A wrong digest password is
-// not refused; it just grants no access.
+// AddAuth sends a credential and blocks until the server replies or ctx is done. The
+// client sends the credential even if ctx is done first, and sends it again after each
+// reconnect. For the "digest" scheme, data is "user:password".
 //
-// The client sends the credential even if ctx is done first.
+// If a server rejects the credential, the client stops with [ErrAuthFailed]. A wrong
+// digest password is not rejected; it just grants no access.
 func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error {
 	a := newAuth(scheme, data)
 	c.mu.Lock()

@@ -9,16 +9,17 @@ import (
 	"slices"
 )
 
-// SetServers replaces the client's servers, for example after a reconfiguration.
-// The argument is a connect string, without a chroot or with the client's own.
+// SetServers replaces the client's server list, for example after a reconfiguration. The
+// argument is a connect string; if it has a chroot, that must match the client's.
+// SetServers returns an error if the old or the new connect string names SRV records,
+// which the client refreshes automatically.
 //
-// The client leaves a server that is not in the new list. If the list grows, the
-// client moves to an added server with the probability that spreads all clients
-// evenly (docs/protocol/libraries.md#choosing-a-server). It first waits for the
-// replies to the calls in flight, so a move fails no call. Otherwise a move is a
-// short loss of the connection: see [Watcher] and [Client.Close].
-//
-// SetServers does not work with SRV records, which the client follows by itself.
+// If its current server is not in the new list, the client moves to another in the
+// background. If the list grows, the client may move to an added server, with a
+// probability that spreads all clients evenly
+// (docs/protocol/libraries.md#choosing-a-server). It first waits for the replies to the
+// calls in flight, so they do not fail. In other respects a move behaves like a brief
+// disconnection: see [Watcher] and [Client.Close].
 func (c *Client) SetServers(servers string) error {
 	list, chroot, err := ParseServers(servers)
 	switch {

@@ -11,8 +11,9 @@ import (
 	"paddock/proto"
 )
 
-// Create creates a znode and returns its path. With [Sequential], that path ends
-// in the sequence number.
+// Create creates a znode and returns its path. With [Sequential], that path ends in the
+// sequence number. Create returns [ErrNodeExists] if the znode exists, and [ErrNoNode] if
+// its parent does not.
 func (c *Client) Create(ctx context.Context, path string, data []byte, acl []ACL, flags CreateFlags) (string, error) {
 	r, err := c.do(ctx, CreateOp(path, data, acl, flags))
 	return r.Path, err
@@ -78,8 +79,8 @@ func (c *Client) GetACL(ctx context.Context, path string) ([]ACL, Stat, error) {
 	return r.ACL, r.Stat, err
 }
 
-// SetACL replaces a znode's access control list. The version must be the znode's
-// Aversion or [AnyVersion].
+// SetACL replaces a znode's access control list. It returns [ErrBadVersion] unless
+// version is the znode's Stat.Aversion or [AnyVersion].
 func (c *Client) SetACL(ctx context.Context, path string, acl []ACL, version int32) (Stat, error) {
 	r, err := c.do(ctx, SetACLOp(path, acl, version))
 	return r.Stat, err

@@ -12,12 +12,14 @@ import (
 	"paddock/proto"
 )
 
-// EndSession ends the session on the servers, also if the client has stopped. It is for a
-// session that the client has given up during an outage: servers that return keep such a
-// session, and its ephemeral znodes, for another timeout.
+// EndSession ends the session on the servers, even if the client has already stopped. Use
+// it for a session that the client abandoned during an outage. Otherwise the servers keep
+// that session and its ephemeral znodes for another session timeout after they recover.
 //
-// EndSession first stops the client, as [Client.Expire] does. It then tries new connections
-// until a server has closed the session or does not know it, or until ctx is done.
+// EndSession first stops the client, as [Client.Expire] does. It then blocks, retrying on
+// new connections, and returns nil once a server has closed the session or reports that
+// it no longer exists. It returns the context's error if ctx is done first, and
+// [ErrAuthFailed] if a server rejects the client's credentials.
 func (c *Client) EndSession(ctx context.Context) error {
 	c.Expire()
 	c.mu.Lock()

@@ -37,7 +37,7 @@ const (
 	ErrThrottled              = proto.ErrThrottled
 )
 
-// ErrClosed is the error of every call on a client after Close or Detach.
+// ErrClosed is returned by every call made after [Client.Close] or [Client.Detach].
 var ErrClosed = errors.New("client is closed")
 
 // An Error records a failed call, its path and the reason. errors.Is matches both
@@ -119,11 +119,11 @@ func lossOf(r *request, why error) error {
 	return &lossError{why}
 }
 
-// ReplyTooLargeError is the Cause of an [ErrConnectionLoss] when a reply exceeds
-// the limit of [WithMaxReply]. Repeating that request will not help.
+// ReplyTooLargeError is the Cause of an [ErrConnectionLoss] when a reply exceeds the
+// limit of [WithMaxReply]. Retrying the call will not help unless OtherCall is true.
 type ReplyTooLargeError struct {
 	Size, Max int  // bytes
-	OtherCall bool // the reply was to an earlier call, so this one may succeed if it is repeated
+	OtherCall bool // the oversized reply belonged to an earlier call, so retrying this one may succeed
 }
 
 func (e *ReplyTooLargeError) Error() string {

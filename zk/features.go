@@ -11,11 +11,14 @@ import (
 	"paddock/proto"
 )
 
-// Features asks the connected server which of ClickHouse Keeper's operations it offers. Apache's
-// server offers none, and paddock does only with keeper.features=true. The answer can change.
+// Features asks the connected server which ClickHouse Keeper extensions it supports.
+// These are additional operations, such as [ListOp]. Apache ZooKeeper supports none, and
+// paddock supports them only with keeper.features=true. The result can change during a
+// session.
 //
-// A caller need not ask first. The client asks on each connection, before it sends the first of
-// these operations. If the server lacks one, the call fails with [ErrUnimplemented] and is not sent.
+// There is no need to call Features before using an extension: the client checks on each
+// connection before it first sends one. If the server does not support the operation, the
+// call fails with [ErrUnimplemented] without being sent.
 func (c *Client) Features(ctx context.Context) (proto.Features, error) {
 	r := c.discovery()
 	c.start(ctx, r, proto.FeaturesPath)

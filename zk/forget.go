@@ -26,9 +26,13 @@ func (c *Client) ForgetWatches(path string, kind WatchKind) error {
 	return nil
 }
 
-// CancelWatch frees a one-shot watch on path for which the caller no longer waits. Unless
-// the watch has fired, its channel receives nothing. Other watches on path are not affected.
-// The server keeps its one entry for the path until the next change or reconnect.
+// CancelWatch frees a one-shot watch that the caller no longer needs. Pass the watched
+// path and the channel returned by a call such as [Client.GetWatch]. Unless the watch has
+// already fired, the channel receives no event and is never closed. Other watches on path
+// are not affected.
+//
+// CancelWatch does not contact the server, which keeps a single watch entry for the path
+// until the next change or reconnect.
 func (c *Client) CancelWatch(path string, watch <-chan Event) {
 	abs, err := c.abs(proto.OpRemoveWatches, path)
 	if err != nil {

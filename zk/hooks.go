@@ -10,16 +10,16 @@ import (
 	"paddock/proto"
 )
 
-// Hooks are functions that observe a client, for metrics and traces. A nil hook
-// costs no allocation and no reading of the clock.
+// Hooks are functions that observe a client, for metrics and traces. A nil hook adds no
+// allocations or clock reads.
 //
 // Hooks must be safe for concurrent use. They may run on the goroutines that serve
 // the connection, so they must return quickly. They may use methods such as
 // [Client.State], but must not wait for a call or close the client.
 type Hooks struct {
-	// Call runs on the caller's goroutine before a request is queued. The function
-	// that it returns may be nil. Otherwise it runs once, before the caller sees the
-	// result. Call does not run for invalid arguments, for credentials, or for the
+	// Call runs on the caller's goroutine before a request is queued. If it returns a
+	// non-nil function, that function runs once when the call finishes, before the caller
+	// sees the result. Call does not run for invalid arguments, for credentials, or for the
 	// client's own requests, such as pings.
 	Call func(ctx context.Context, op proto.OpCode, path string) func(CallInfo)
 	// Event runs once for each watch event from a server.
@@ -33,11 +33,12 @@ type CallInfo struct {
 	Duration time.Duration // includes the wait for a connection
 	Sent     int           // bytes; 0 if the request was not sent
 	Received int           // bytes; 0 if there was no reply
-	// Err is an [*Error] if there was no reply, or if its header has an error code.
-	// So it is ErrNoNode for an Exists that finds nothing, and nil for a refused Multi.
+	// Err is an [*Error] if there was no reply, or if the reply header has an error code. It
+	// can differ from the error that the caller sees: it is ErrNoNode when Exists finds no
+	// znode, and nil when an operation in a Multi fails.
 	Err error
-	// Zxid is that of the reply, or 0 if the call or its Multi has failed. For a write it
-	// names the transaction.
+	// Zxid is the zxid in the reply, which for a write identifies its transaction. It is 0
+	// if the call failed, or if an operation in a Multi did.
 	Zxid proto.Zxid
 }
 

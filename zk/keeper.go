@@ -10,54 +10,62 @@ import (
 	"paddock/proto"
 )
 
-// CreateIfNotExistsOp is like [CreateOp], but succeeds without a change if the znode
-// exists. It cannot be [Sequential]. It is one of Keeper's operations; see [Client.Features].
+// CreateIfNotExistsOp is like [CreateOp], but succeeds without changing anything if the
+// znode exists. The flags must not include [Sequential]. It is a ClickHouse Keeper
+// extension; see [Client.Features].
 func CreateIfNotExistsOp(path string, data []byte, acl []ACL, flags CreateFlags) Op {
 	return Op{code: proto.OpCreateIfNotExists, path: path, data: data, acl: acl, flags: flags}
 }
 
-// TryDeleteOp is like [DeleteOp], but succeeds without a change if the znode is missing,
-// has another version or has children. It is one of Keeper's operations.
+// TryDeleteOp is like [DeleteOp], but succeeds without changing anything if the znode is
+// missing, has a different version or has children. It is a ClickHouse Keeper extension;
+// see [Client.Features].
 func TryDeleteOp(path string, version int32) Op {
 	return Op{code: proto.OpTryRemove, path: path, version: version}
 }
 
-// DeleteRecursiveOp returns an Op that deletes a znode and its descendants atomically. It
-// succeeds if the znode is missing. It fails with [ErrNotEmpty] if they are more than limit
-// znodes in all, or too many for one transaction. It needs [PermDelete] on the parent and on
-// each of them. It is one of Keeper's operations.
+// DeleteRecursiveOp returns an Op that atomically deletes a znode and its descendants.
+// The Op succeeds if the znode is missing. It fails with [ErrNotEmpty] if the subtree,
+// including its root, has more than limit znodes or is too large for one transaction. It
+// requires [PermDelete] on the parent and on every znode in the subtree. It is a
+// ClickHouse Keeper extension; see [Client.Features].
 func DeleteRecursiveOp(path string, limit int) Op {
 	return Op{code: proto.OpRemoveRecursive, path: path, limit: limit}
 }
 
-// CheckNotExistsOp returns an Op that fails with [ErrNodeExists] if the znode exists with the
-// given version, which may be [AnyVersion]. It is one of Keeper's operations.
+// CheckNotExistsOp returns an Op that fails with [ErrNodeExists] if the znode exists with
+// the given version, which may be [AnyVersion]. It is a ClickHouse Keeper extension; see
+// [Client.Features].
 func CheckNotExistsOp(path string, version int32) Op {
 	return Op{code: proto.OpCheckNotExists, path: path, version: version}
 }
 
-// CheckStatOp returns an Op that fails with [ErrBadVersion] unless the znode has the given
-// Stat. A field of -1 matches any value; see [AnyStat]. It is one of Keeper's operations.
+// CheckStatOp returns an Op that fails with [ErrBadVersion] unless the znode has the
+// given Stat. A field of -1 matches any value; see [AnyStat]. It is a ClickHouse Keeper
+// extension; see [Client.Features].
 func CheckStatOp(path string, stat Stat) Op {
 	return Op{code: proto.OpCheckStat, path: path, stat: &stat}
 }
 
-// AnyStat returns a Stat that [CheckStatOp] matches with every znode. Set the fields to check.
+// AnyStat returns a Stat with every field set to -1, which matches any znode in a
+// [CheckStatOp]. Overwrite the fields that you want to check.
 func AnyStat() Stat {
 	return Stat{Czxid: -1, Mzxid: -1, Ctime: -1, Mtime: -1, Version: -1, Cversion: -1, Aversion: -1,
 		EphemeralOwner: -1, DataLength: -1, NumChildren: -1, Pzxid: -1}
 }
 
-// ListOptions say which children a [ListOp] lists, and what it reads of them.
+// ListOptions select which children a [ListOp] returns, and whether it also returns their
+// Stats and data.
 type ListOptions struct {
 	Kind byte // proto.ListAll (the default), proto.ListPersistent or proto.ListEphemeral
 	Stat bool // fills OpResult.Stats
 	Data bool // fills OpResult.Values
 }
 
-// ListOp is like [ChildrenWithStatOp], but can filter the children and read them too. With any
-// option, it fails with [ErrNoAuth] if one child may not be read. The reply must fit
-// [WithMaxReply]. It is one of Keeper's operations, and valid only for Async.
+// ListOp is like [ChildrenWithStatOp], but can filter the children and return their Stats
+// and data. If any option is set, it fails with [ErrNoAuth] unless the client may read
+// every child. The reply must fit within the limit of [WithMaxReply]. It is valid only
+// for Async, and is a ClickHouse Keeper extension; see [Client.Features].
 func ListOp(path string, opt ListOptions) Op {
 	if opt.Stat || opt.Data {
 		return Op{code: proto.OpListWithStats, path: path, list: opt}
@@ -65,9 +73,10 @@ func ListOp(path string, opt ListOptions) Op {
 	return Op{code: proto.OpFilteredList, path: path, list: opt}
 }
 
-// DescendantsOp returns an Op whose result has the paths below a znode in Names, breadth
-// first. It leaves out subtrees that may not be read, and stops after limit paths without an
-// error. It is one of Keeper's operations, and valid only for Async.
+// DescendantsOp returns an Op that lists the paths of a znode's descendants in
+// OpResult.Names, breadth first. It omits subtrees that the client may not read, and
+// silently truncates the list to limit paths. It is valid only for Async, and is a
+// ClickHouse Keeper extension; see [Client.Features].
 func DescendantsOp(path string, limit int) Op {
 	return Op{code: proto.OpListRecursive, path: path, limit: limit}
 }

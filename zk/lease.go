@@ -11,25 +11,26 @@ import (
 	"paddock/proto"
 )
 
-// ErrLeaseExpired is the cause of a lease that ended because the ensemble did not
-// confirm the session in time. The session itself may still be alive.
+// ErrLeaseExpired is the [context.Cause] of a [Client.Lease] that ended because the
+// ensemble did not confirm the session in time. The session itself may still be alive.
 var ErrLeaseExpired = errors.New("the ensemble has not confirmed the session in time")
 
-// Lease returns a context that is done before the ensemble can expire the session.
+// Lease returns a context that is canceled before the ensemble can expire the session.
 // Use it for work that relies on an ephemeral znode, and call release afterwards.
 //
-// While there are leases, the client sends a probe eight times in each session
-// timeout: a write that changes nothing. A lease ends at most 2/3 of the timeout after
-// the client sent the last probe that succeeded, so it survives a quick reconnect. It
-// also ends when the client stops or [Client.Close] begins. [context.Cause] returns
-// [ErrLeaseExpired] or the error of the stopped client.
+// If the ensemble has not confirmed the session recently, Lease blocks until it does, and
+// returns an error if ctx is done or the client stops first. The lease inherits the
+// values of ctx, but not its deadline or cancellation.
 //
-// The lease's Err and Done methods read the clock, so they are correct as soon as
-// a stopped process or a suspended machine continues. A lease cannot foresee that
+// While any lease is active, the client confirms the session eight times per session
+// timeout by sending a probe, a write that changes nothing. A lease ends at most 2/3 of
+// the timeout after the last successful probe was sent, so it survives a quick reconnect.
+// It also ends when the client stops or [Client.Close] begins. [context.Cause] returns
+// [ErrLeaseExpired] or the error that stopped the client.
+//
+// The lease's Err and Done methods read the clock, so they are correct as soon as a
+// paused process or a suspended machine resumes. A lease gives no advance warning if
 // another program closes the session.
-//
-// Lease waits if the session has not been confirmed recently. The context ctx
-// limits only that wait, and gives the lease its values.
 func (c *Client) Lease(ctx context.Context) (lease context.Context, release context.CancelFunc, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, &Error{Op: "lease", Cause: err}
@@ -51,9 +52,10 @@ func (c *Client) Lease(ctx context.Context) (lease context.Context, release cont
 	return nil, nil, newError("lease", "", err)
 }
 
-// LeaseLeft returns how long the client's leases last unless a probe extends them. It is for
-// a holder that hands its work to another process, which must stop in time even if the holder
-// is paused. The result means nothing for a lease that has ended.
+// LeaseLeft returns the time until the client's leases expire, unless they are renewed
+// first; see [Client.Lease]. Use it to set a deadline for work delegated to another
+// process, which must stop in time even if this process is paused. The result is
+// meaningless for a lease that has already ended.
 func (c *Client) LeaseLeft() time.Duration {
 	return time.Duration(c.leases.until.Load()) - c.clock.now()
 }

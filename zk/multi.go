@@ -11,15 +11,18 @@ import (
 	"paddock/proto"
 )
 
-// Multi applies ops atomically and in order. If the server refuses one, it
-// applies none, and Multi returns the results with an error that names that
-// operation. If ops is empty, Multi sends nothing.
+// Multi applies ops in order, as one atomic transaction. If the server rejects any
+// operation, none is applied, and Multi returns both the results and an error that
+// identifies that operation. If ops is empty, Multi sends nothing.
+//
+// Multi returns [ErrBadArguments] for a read, or for an Op that is valid only for Async.
 func (c *Client) Multi(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	return c.AsyncMulti(ctx, ops...).Wait()
 }
 
-// MultiRead runs all reads against the same state of the tree. Each result has
-// its own error.
+// MultiRead runs ops against one consistent state of the tree. Each must be a [GetOp] or
+// a [ChildrenOp]. A failed read sets the Err field of its own result; the returned error
+// is non-nil only if the call as a whole fails.
 func (c *Client) MultiRead(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	return c.AsyncMultiRead(ctx, ops...).Wait()
 }

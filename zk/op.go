@@ -121,7 +121,7 @@ func (o *Op) reads() bool { return o.code == proto.OpGetData || o.code == proto.
 // An OpResult is the result of one [Op].
 type OpResult struct {
 	Path  string   // the path of a created znode
-	Stat  Stat     // set if the Op's method of Client returns a Stat
+	Stat  Stat     // set if the corresponding Client method returns a Stat
 	Data  []byte   // set by GetOp
 	Names []string // set by ChildrenOp, ChildrenWithStatOp, ListOp and DescendantsOp
 	// Err is nil or a proto.Code. In a failed Multi, the operations before the
@@ -131,9 +131,9 @@ type OpResult struct {
 
 	Exists bool         // set by ExistsOp
 	ACL    []ACL        // set by GetACLOp
-	Events <-chan Event // set after Op.Watch
-	Stats  []Stat       // of the children in Names; see ListOptions
-	Values [][]byte     // likewise, their data
+	Events <-chan Event // set if the Op came from Op.Watch
+	Stats  []Stat       // the Stat of each child in Names; see ListOptions
+	Values [][]byte     // the data of each child in Names; see ListOptions
 }
 
 // decode reads the result of an operation of the type op.

@@ -32,7 +32,7 @@ const (
 var (
 	OpenACL       = []ACL{{Perms: PermAll, Scheme: "world", ID: "anyone"}}
 	ReadACL       = []ACL{{Perms: PermRead, Scheme: "world", ID: "anyone"}}
-	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // the identities that the session has shown
+	CreatorAllACL = []ACL{{Perms: PermAll, Scheme: "auth", ID: ""}} // the creator's authenticated identities
 )
 
 // CreateFlags select the kind of znode to create. Zero means persistent.
@@ -45,8 +45,9 @@ const (
 	Sequential = CreateFlags(proto.FlagSequential)
 )
 
-// Delete deletes a znode that has no children. The version must be the znode's or
-// [AnyVersion]. The path "/" cannot be deleted, even under a chroot.
+// Delete deletes a znode. It returns [ErrNoNode] if the znode does not exist,
+// [ErrNotEmpty] if it has children, and [ErrBadVersion] unless version is its
+// Stat.Version or [AnyVersion]. The path "/" cannot be deleted, even under a chroot.
 func (c *Client) Delete(ctx context.Context, path string, version int32) error {
 	_, err := c.do(ctx, DeleteOp(path, version))
 	return err
@@ -65,7 +66,8 @@ func (c *Client) ExistsWatch(ctx context.Context, path string) (Stat, bool, <-ch
 	return r.Stat, r.Exists, r.Events, err
 }
 
-// Get returns a znode's data and Stat. Null data is nil; empty data is not.
+// Get returns a znode's data and Stat, or [ErrNoNode] if the znode does not exist. Data
+// stored as null is returned as nil, and empty data as a non-nil empty slice.
 func (c *Client) Get(ctx context.Context, path string) ([]byte, Stat, error) {
 	r, err := c.do(ctx, GetOp(path))
 	return r.Data, r.Stat, err
@@ -98,7 +100,9 @@ func (c *Client) oneShot(r *request, abs string) <-chan Event {
 	return ch
 }
 
-// Set replaces a znode's data. The version must be the znode's or [AnyVersion].
+// Set replaces a znode's data and returns its new Stat. It returns [ErrNoNode] if the
+// znode does not exist, and [ErrBadVersion] unless version is its Stat.Version or
+// [AnyVersion].
 func (c *Client) Set(ctx context.Context, path string, data []byte, version int32) (Stat, error) {
 	r, err := c.do(ctx, SetOp(path, data, version))
 	return r.Stat, err
@@ -152,8 +156,9 @@ func (c *Client) GetEphemerals(ctx context.Context, prefix string) ([]string, er
 	return resp.Names, nil
 }
 
-// Sync makes later reads of this client see at least what the ensemble had
-// committed when the call was made.
+// Sync blocks until the connected server has caught up with the leader. Later reads by
+// this client see at least what the ensemble had committed when Sync was called. With
+// Apache ZooKeeper, reads can still be stale just after a leader change.
 func (c *Client) Sync(ctx context.Context, path string) error {
 	_, err := c.do(ctx, SyncOp(path))
 	return err

@@ -80,10 +80,11 @@ func WithSession(id proto.SessionID, passwd []byte) Option {
 // in flight then fail with [ErrConnectionLoss], caused by a [ReplyTooLargeError].
 func WithMaxReply(bytes int) Option { return func(o *options) { o.maxReply = bytes } }
 
-// WithMaxRequest makes a call fail with a [RequestTooLargeError] if its request
-// has more than so many bytes. Give the servers' jute.maxbuffer: they close the
-// connection at a larger request, which fails the other calls in flight too.
-// By default the client sends every request.
+// WithMaxRequest sets the largest request that the client sends, in bytes. A larger call
+// fails with a [RequestTooLargeError]. By default there is no limit.
+//
+// Set it to the servers' jute.maxbuffer. A server that receives a larger request closes
+// the connection, which also fails every other call in flight.
 func WithMaxRequest(bytes int) Option { return func(o *options) { o.maxRequest = bytes } }
 
 // WithConnectRounds makes [Connect] fail after n failed attempts on every server.

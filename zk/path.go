@@ -9,8 +9,8 @@ import (
 	"paddock/proto"
 )
 
-// A PathError describes an invalid path, in the words of Apache's Java client. It
-// is the Cause of an [Error] with the code [ErrBadArguments]. The request was not
+// A PathError describes an invalid path, using the same messages as Apache's Java client.
+// It is the Cause of an [Error] with the code [ErrBadArguments]. The request was not
 // sent.
 type PathError struct {
 	Path   string

@@ -22,13 +22,13 @@ type Mechanism func(ctx context.Context, server string) (Exchange, error)
 // An Exchange is the client's side of one SASL authentication. A method that blocks
 // must return when the context of its [Mechanism] is done.
 type Exchange interface {
-	// Start returns the first token, which may be empty. Its error counts as one
-	// of the Mechanism.
+	// Start returns the first token, which may be empty. An error counts as a failed
+	// connection attempt, like an error from the Mechanism.
 	Start() ([]byte, error)
-	// Next checks a token of the server and returns the answer.
+	// Next verifies a challenge from the server and returns the response.
 	Next(challenge []byte) (response []byte, err error)
-	// Done reports whether the exchange needs no more tokens. The client still
-	// sends the last answer, unless it is empty.
+	// Done reports whether the exchange needs no more tokens. The client still sends the
+	// last response, unless it is empty.
 	Done() bool
 }
 
@@ -39,8 +39,9 @@ type Exchange interface {
 // SASL does not encrypt the connection; see [WithTLS]. A nil m turns SASL off.
 func WithSASL(m Mechanism) Option { return func(o *options) { o.sasl = m } }
 
-// DigestMD5 returns the mechanism DIGEST-MD5. In ACLs the client is then "sasl:user".
-// The scheme "digest" of [Client.AddAuth] is unrelated.
+// DigestMD5 returns the DIGEST-MD5 mechanism, for use with [WithSASL]. ACLs identify the
+// client as "sasl:" followed by user. It is unrelated to the "digest" scheme of
+// [Client.AddAuth].
 func DigestMD5(user, password string) Mechanism {
 	return func(context.Context, string) (Exchange, error) {
 		return sasl.NewDigestClient(sasl.ClientService, user, password), nil

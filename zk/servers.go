@@ -20,10 +20,10 @@ const defaultPort = "2181"
 // ParseServers parses a connect string, "host[:port],host[:port]/chroot". It
 // returns the servers as "host:port", in their original order.
 //
-// The default port is 2181, and an IPv6 address must be in brackets. The first
-// slash begins the chroot; "/" alone means no chroot. Spaces around a server and
-// empty items are ignored. A chroot that follows every server, as in
-// "a:2181/app,b:2181/app", counts once.
+// The default port is 2181, and an IPv6 address must be in brackets. The first slash
+// begins the chroot; "/" alone means no chroot. Spaces around a server and empty items
+// are ignored. The same chroot may be repeated after every server, as in
+// "a:2181/app,b:2181/app".
 //
 // The form "dns-srv://name/chroot" takes the servers from SRV records. ParseServers
 // then returns the one item "dns-srv://name"; [LookupServers] resolves it.

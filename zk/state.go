@@ -14,11 +14,11 @@ type State int
 // The states of a session. The last three are final.
 const (
 	Disconnected      State = iota // between two connections, or before the first
-	Connected                      //
-	ConnectedReadOnly              // to a server that refuses writes
+	Connected                      // connected to a read-write server
+	ConnectedReadOnly              // connected to a server that rejects writes
 	Expired                        // a server reported the expiry, or none was reached in time
 	AuthFailed                     // a server refused a credential
-	Closed                         // by Close or Detach
+	Closed                         // stopped by Close or Detach
 )
 
 // stateNames are the names that other ZooKeeper clients use.

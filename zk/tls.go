@@ -23,10 +23,10 @@ func WithTLS(config *tls.Config) Option {
 	return WithTLSFunc(func(string) *tls.Config { return config })
 }
 
-// WithTLSFunc is like [WithTLS], but calls config with the server's host before
-// each handshake. Use it if the trusted authorities change during a session, or
-// differ between servers. The function must be safe for concurrent use. A nil
-// function turns TLS off.
+// WithTLSFunc is like [WithTLS], but calls config with the server's host before each
+// handshake. Use it if the trusted certificate authorities change during a session, or
+// differ between servers. The function must be safe for concurrent use. A nil function
+// turns TLS off.
 func WithTLSFunc(config func(host string) *tls.Config) Option {
 	return func(o *options) { o.tls = config }
 }

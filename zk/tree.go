@@ -10,12 +10,13 @@ import (
 	"paddock/proto"
 )
 
-// CreateWithParents applies create, which is the result of [CreateOp] or of another
-// function that makes a create. It first creates the parents that are missing, but not the
-// chroot. They are persistent and empty, and have parentACL.
+// CreateWithParents runs create, which must come from [CreateOp] or one of its variants,
+// and creates any missing parents except the chroot. The parents are persistent, have no
+// data and use parentACL.
 //
-// The steps are not atomic, so a call that fails may leave parents behind. It deletes
-// one whose ACL has refused the next step, since that would refuse a second call too.
+// The steps are not atomic, so a failed call may leave parents behind. However, if a new
+// parent's ACL forbids creating its child, CreateWithParents deletes that parent, so that
+// it cannot block a later call, and returns [ErrNoAuth].
 func (c *Client) CreateWithParents(ctx context.Context, create Op, parentACL []ACL) (OpResult, error) {
 	switch create.code {
 	case proto.OpCreate, proto.OpCreate2, proto.OpCreateContainer, proto.OpCreateTTL, proto.OpCreateIfNotExists:
@@ -38,11 +39,12 @@ func (c *Client) CreateWithParents(ctx context.Context, create Op, parentACL []A
 	}
 }
 
-// DeleteAll deletes a znode and all its descendants, also those that appear meanwhile. It is
-// no error if the znode is missing. It refuses "/" and the server's own "/zookeeper".
+// DeleteAll deletes a znode and all its descendants, including any created during the
+// call. It returns nil if the znode does not exist, and [ErrBadArguments] for "/" and the
+// server's own "/zookeeper".
 //
-// The steps are not atomic. DeleteAll stops at the first error, and can be called again.
-// It deletes nothing if it lacks the permission to delete path itself.
+// The deletion is not atomic. DeleteAll stops at the first error, and is safe to retry.
+// It deletes nothing if the client lacks permission to delete path itself.
 func (c *Client) DeleteAll(ctx context.Context, path string) error {
 	if path == "/" || c.chroot+path == "/zookeeper" {
 		return &Error{Op: proto.OpDelete.String(), Path: path, Code: ErrBadArguments, Cause: errors.New("this znode cannot be deleted")}

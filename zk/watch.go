@@ -46,11 +46,11 @@ type WatchKind int32
 
 // The kinds of watches.
 const (
-	WatchChildren            = WatchKind(proto.WatcherChildren)   // by ChildrenWatch
-	WatchData                = WatchKind(proto.WatcherData)       // by GetWatch and ExistsWatch
-	WatchAny                 = WatchKind(proto.WatcherAny)        // all kinds
-	WatchPersistent          = WatchKind(proto.WatcherPersistent) // by AddWatch
-	WatchPersistentRecursive = WatchKind(proto.WatcherPersistentRecursive)
+	WatchChildren            = WatchKind(proto.WatcherChildren)            // set by ChildrenWatch
+	WatchData                = WatchKind(proto.WatcherData)                // set by GetWatch and ExistsWatch
+	WatchAny                 = WatchKind(proto.WatcherAny)                 // all kinds
+	WatchPersistent          = WatchKind(proto.WatcherPersistent)          // set by AddWatch with Persistent
+	WatchPersistentRecursive = WatchKind(proto.WatcherPersistentRecursive) // set by AddWatch with Recursive
 )
 
 // watches maps server paths to the receivers of their events. Client.mu guards

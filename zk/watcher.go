@@ -23,10 +23,10 @@ const (
 
 // A Watcher is a watch that lasts until it is closed or removed.
 //
-// It also receives an [EventSession] when the client disconnects and when it
-// reconnects. Changes between the two are not reported, so a caller that caches
-// znodes must read them again. On Apache's servers before 3.9 it also receives one
-// after the client has set another kind of watch on the same path.
+// It also receives an [EventSession] when the client disconnects and when it reconnects.
+// Changes between the two are not reported, so a caller that caches znodes must read them
+// again. With Apache ZooKeeper before 3.9, a Watcher also receives an EventSession, and
+// may have missed changes, after the client sets another kind of watch on the same path.
 type Watcher struct {
 	c      *Client
 	path   string // on the server

@@ -36,34 +36,34 @@
 // [Client.Async] starts a call without waiting for it, so one goroutine can have
 // many in flight. [WithHooks] observes calls for metrics and traces.
 //
-// Errors have the type [*Error]. Test for a code with errors.Is, as in
-// errors.Is(err, zk.ErrNoNode).
+// Errors have the type [*Error]. The errors named in this documentation are wrapped, so
+// test for them with errors.Is, as in errors.Is(err, zk.ErrNoNode).
 //
 // # Security
 //
 // [WithTLS] encrypts the connections and can present a certificate. [WithSASL]
-// authenticates with a password or with Kerberos. [WithDigest] and [Client.AddAuth]
-// add other credentials. The client repeats all of them on every connection.
+// authenticates with a password or with Kerberos. [WithDigest] and [Client.AddAuth] add
+// other credentials. The client applies all of them again after each reconnect.
 //
 // # Watches
 //
 // [Client.GetWatch], [Client.ExistsWatch], [Client.ChildrenWatch] and
-// [Client.GetConfigWatch] return a channel that receives exactly one [Event] and
-// is then closed. The event reports the change, the removal of the watch or the
-// end of the session. [Client.AddWatch] returns a [Watcher], which receives
-// events until it is closed. A slow reader never blocks the client; a Watcher
-// buffers events without limit. A one-time watch outlives its call's context, so
-// free it with [Client.CancelWatch] if you stop waiting.
+// [Client.GetConfigWatch] return a channel that receives exactly one [Event] and is then
+// closed. The event reports the change, the removal of the watch or the end of the
+// session. [Client.AddWatch] returns a [Watcher], which receives events until it is
+// closed. A slow reader never blocks the client; a Watcher buffers events without limit.
+// A one-shot watch outlives its call's context, so free it with [Client.CancelWatch] if
+// you stop waiting.
 //
-// Each channel receives its events in order. An event is queued on its channel
-// before any call of the same client that can see the change returns. Use
-// Event.Zxid to order events from different channels.
+// Each channel receives its events in order. If a call observes a change, the same client
+// queues the event for that change before the call returns. Use Event.Zxid to order
+// events from different channels.
 //
 // # Goroutines
 //
-// The client's goroutines end before Close or Detach returns, with one exception.
-// A channel with more than 64 unread events has a goroutine that delivers them.
-// So close each [Watcher], and read [Client.SessionEvents] until it is closed.
+// The client's goroutines end before Close or Detach returns, with one exception. A
+// channel with more than 64 unread events has a goroutine that delivers them. To avoid
+// leaking it, close each [Watcher] and read [Client.SessionEvents] until it is closed.
 package zk
 
 import (
@@ -201,10 +201,13 @@ func (c *Client) because(err error) error {
 // closeWait bounds how long Close waits for the server.
 const closeWait = 5 * time.Second
 
-// Close ends the session after all earlier calls, which deletes its ephemeral
-// znodes, and stops the client. It returns an error if there is no connection,
-// the connection breaks, or the server does not reply within five seconds. The
-// session may then last until it expires. A second Close waits for the first.
+// Close ends the session, which deletes its ephemeral znodes, and stops the client. The
+// server handles all earlier calls first. Close blocks until the server replies, for at
+// most five seconds.
+//
+// Close returns an error if the client is disconnected, the connection breaks, or the
+// reply does not arrive in time. The client stops regardless, but the session may last
+// until it expires. A second Close waits for the first and returns nil.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if c.dead != nil || c.closing {
@@ -250,8 +253,9 @@ func (c *Client) Detach() {
 	<-c.done
 }
 
-// Expire is like [Client.Detach], but the client stops with [ErrSessionExpired]. It is for
-// a caller that gives up a session which no server resumes. See also [Client.EndSession].
+// Expire is like [Client.Detach], but later calls fail with [ErrSessionExpired]. Use it
+// to abandon a session that no server will resume. Expire does not contact the servers;
+// to end the session there too, use [Client.EndSession].
 func (c *Client) Expire() {
 	c.kill(fmt.Errorf("%w: the client has given it up", ErrSessionExpired))
 	<-c.done
@@ -288,14 +292,14 @@ func (c *Client) SessionTimeout() time.Duration {
 	return c.timeout
 }
 
-// Server returns the "host:port" of the connected server, or "".
+// Server returns the "host:port" of the connected server, or "" if disconnected.
 func (c *Client) Server() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.server
 }
 
-// LastZxid returns the zxid of the latest reply.
+// LastZxid returns the zxid (transaction id) in the latest reply.
 func (c *Client) LastZxid() proto.Zxid {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package certs gives the client of package zk the key and trust stores of the shell and the server:
-// PEM, PKCS#12 and JKS, or a key and its certificate in two PEM files.
+// Package certs loads TLS key stores and trust stores for the client in package zk. It
+// reads the same formats as paddock's shell and server: PEM, PKCS#12 and JKS, or a key
+// and its certificate in separate PEM files.
 //
-// It verifies a server by the rules of Java (docs/security/certificates.md#certificate-validation).
-// Unlike crypto/tls, these enforce key usage and name constraints on subjects. New connections
-// use changed files after about two seconds, once they are whole and belong together.
+// It verifies server certificates by Java's rules
+// (docs/security/certificates.md#certificate-validation). Unlike crypto/tls, these
+// enforce key usage and name constraints on subjects.
+//
+// Changed files are reloaded automatically. New connections use them after about two
+// seconds, provided that they are completely written and match each other.
 package certs
 
 import (
@@ -16,24 +20,26 @@ import (
 	"paddock/internal/security/tlsconf"
 )
 
-// Options names the files. The format of each is found from its content.
+// Options names the files to load. Each file's format is detected from its contents.
 type Options struct {
-	KeyStore             string // the client's key and certificate; without it the client shows none
+	KeyStore             string // the client's key and certificate; if empty, no certificate is presented
 	Certificate          string // a PEM file with the certificate and its issuers, if KeyStore has only the key
 	KeyStorePasswordFile string
 
-	TrustStore             string // the trusted certificates; by default the system's authorities
+	TrustStore             string // the trusted certificates; by default the system's root CAs
 	TrustStorePasswordFile string
 
-	// Logger gets reloads and their failures, entries that cannot be used, and certificates that end soon.
-	// By default nothing is logged.
+	// Logger receives messages about reloads, reload failures, unusable store entries and
+	// certificates that expire soon. By default nothing is logged.
 	Logger *slog.Logger
 }
 
-// Stores holds what the files had when they were last sound. It is safe for concurrent use, by any number of clients.
+// Stores holds the keys and certificates from the last successful load. It is safe for
+// concurrent use by any number of clients.
 type Stores struct{ source *certs.Source }
 
-// Load reads the files, and follows them until [Stores.Close]. An error names the file and the reason.
+// Load reads the files named in o, and reloads them when they change until [Stores.Close]
+// is called. If loading fails, the error names the file and the reason.
 func Load(o Options) (*Stores, error) {
 	source, err := certs.Load(tlsconf.Settings{
 		Role:       tlsconf.Client,
@@ -47,9 +53,11 @@ func Load(o Options) (*Stores, error) {
 	return &Stores{source}, nil
 }
 
-// Config returns the configuration for a server, whose certificate must name host. Pass the method to zk.WithTLSFunc.
-// Do not replace the field VerifyConnection of the result: it is the only check of the server.
+// Config returns a TLS configuration for connecting to a server, whose certificate must
+// be valid for host. Pass this method to zk.WithTLSFunc. Do not replace the result's
+// VerifyConnection field: nothing else verifies the server.
 func (s *Stores) Config(host string) *tls.Config { return s.source.Client(host) }
 
-// Close ends the reloads. Clients can still connect with what was loaded.
+// Close stops reloading the files. Clients can still connect with the keys and
+// certificates already loaded.
 func (s *Stores) Close() { s.source.Close() }

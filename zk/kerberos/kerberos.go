@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kerberos authenticates a [zk.Client] with Kerberos, by the SASL mechanism GSSAPI.
-// It is separate so that package zk needs only the standard library.
+// Package kerberos authenticates a [zk.Client] with Kerberos, using the GSSAPI SASL
+// mechanism. It is separate so that package zk needs only the standard library.
 package kerberos
 
 import (
@@ -22,7 +22,7 @@ type Options struct {
 	// Principal is the client's name, such as "app" or "app/_HOST@EXAMPLE.COM", where
 	// _HOST stands for this machine. It may be empty if a ticket cache is used.
 	Principal string
-	// Keytab is the path of a file with AES keys of Principal.
+	// Keytab is the path of a keytab file that contains AES keys for Principal.
 	Keytab string
 	// Cache is the path of a ticket cache, which is tried before Keytab. If both are
 	// empty, it is $KRB5CCNAME or /tmp/krb5cc_UID.
@@ -32,22 +32,25 @@ type Options struct {
 	// Service is the servers' principal, by default "zookeeper/_HOST". Here _HOST
 	// stands for the server's host in the connect string.
 	Service string
-	// CanonicalizeHost replaces that host by the name of its address, as Java's client
-	// does by default. DNS then decides which principal the client trusts.
+	// CanonicalizeHost replaces the server's host in Service with the result of a reverse
+	// DNS lookup, as Java's client does by default. DNS then decides which principal the
+	// client trusts.
 	CanonicalizeHost bool
-	// Logger gets a line for each renewal, and warnings. Nil discards them.
+	// Logger receives warnings and a message for each ticket renewal. If it is nil, nothing
+	// is logged.
 	Logger *slog.Logger
 }
 
-// A Login holds Kerberos tickets and renews them before they end. Clients may share one.
+// A Login holds Kerberos tickets and renews them before they expire. Clients may share one.
 type Login struct {
 	tickets      *kerberos.Login
 	service      string
 	canonicalize bool
 }
 
-// New checks the files that o names and logs in in the background. An error of the KDC
-// shows when a client connects. The caller must close the Login.
+// New validates the files named in o and starts logging in, without waiting for the key
+// distribution center (KDC). Errors from the KDC are reported when a client connects. The
+// caller must close the Login.
 func New(o Options) (*Login, error) {
 	entry := jaas.Entry{Module: kerberos.Module, Options: map[string]string{
 		"principal":      o.Principal,
@@ -63,7 +66,7 @@ func New(o Options) (*Login, error) {
 	return &Login{tickets, cmp.Or(o.Service, "zookeeper/_HOST"), o.CanonicalizeHost}, nil
 }
 
-// Mechanism returns the argument for [zk.WithSASL].
+// Mechanism returns a GSSAPI mechanism that uses l's tickets. Pass it to [zk.WithSASL].
 func (l *Login) Mechanism() zk.Mechanism {
 	return func(ctx context.Context, server string) (zk.Exchange, error) {
 		host, _, err := net.SplitHostPort(server)
@@ -80,5 +83,5 @@ func (l *Login) Mechanism() zk.Mechanism {
 // Principal returns the client's name with its realm.
 func (l *Login) Principal() string { return l.tickets.Principal() }
 
-// Close ends the renewals. Clients keep their connections, but cannot open new ones.
+// Close stops renewing the tickets. Clients keep their connections, but cannot open new ones.
 func (l *Login) Close() { l.tickets.Close() }
