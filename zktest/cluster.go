@@ -21,7 +21,8 @@ func (c *Cluster) Addr() string {
 	return strings.Join(addrs, ",")
 }
 
-// Connect returns a client that may use every server. It ends with the test.
+// Connect returns a connected client that can use any of the servers. The client is
+// stopped automatically when the test ends.
 func (c *Cluster) Connect(opts ...zk.Option) *zk.Client {
 	c.t.Helper()
 	return c.connect(c.Addr(), opts)
@@ -30,7 +31,8 @@ func (c *Cluster) Connect(opts ...zk.Option) *zk.Client {
 // Servers returns all servers, running or not, in the order of their ids.
 func (c *Cluster) Servers() []*Server { return slices.Clone(c.servers) }
 
-// Server returns the server with this id. The first has the id 1.
+// Server returns the server with the given id, starting from 1. It fails the test if
+// there is no such server.
 func (c *Cluster) Server(id int) *Server {
 	c.t.Helper()
 	if id < 1 || id > len(c.servers) {
@@ -39,8 +41,8 @@ func (c *Cluster) Server(id int) *Server {
 	return c.servers[id-1]
 }
 
-// Leader waits until a server leads a majority and all running servers that it can reach
-// follow it. It returns that server.
+// Leader returns the current leader. It blocks until there is a leader with a quorum, and
+// every running server that the leader can reach is following it.
 func (c *Cluster) Leader() *Server {
 	c.t.Helper()
 	return c.leader()
@@ -58,9 +60,9 @@ func (c *Cluster) Followers() (followers []*Server) {
 	return followers
 }
 
-// Partition separates these servers from the others, in place of any earlier partition.
-// Neither side gets an error, so the servers notice it after syncLimit ticks: 2 seconds by
-// default. Clients still reach every server.
+// Partition cuts the network between the given servers and the rest, replacing any
+// earlier partition. Traffic stops without a connection error, so the servers notice only
+// after syncLimit ticks (2 seconds by default). Clients can still reach every server.
 func (c *Cluster) Partition(side ...*Server) {
 	var ids []int
 	for _, s := range side {
@@ -69,5 +71,6 @@ func (c *Cluster) Partition(side ...*Server) {
 	c.net.Partition(ids...)
 }
 
-// Heal ends the partition. [Cluster.Leader] waits until the servers have rejoined.
+// Heal removes the partition and returns immediately. Call [Cluster.Leader] to wait for
+// the servers to rejoin.
 func (c *Cluster) Heal() { c.net.Partition() }

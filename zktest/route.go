@@ -9,11 +9,12 @@ import (
 	"paddock/internal/test/testnet"
 )
 
-// A Route is the way of one client to all servers. A test can cut it. Unlike with Freeze,
-// the client then cannot escape to a new connection or a new session.
+// A Route is one client's network path to all servers. Cut it to isolate that client.
+// Unlike Freeze, which stalls only an existing connection, a cut also prevents the client
+// from reconnecting or opening a new session.
 type Route struct{ host *testnet.Host }
 
-// Route returns a new Route. Pass its method Dial to [paddock/zk.WithDialer].
+// Route returns a new [Route]. Pass its Dial method to [paddock/zk.WithDialer].
 func (g *group) Route() *Route { return &Route{g.net.Client()} }
 
 // Dial connects to the server at addr, in memory. It waits while the route is cut.
@@ -21,8 +22,9 @@ func (r *Route) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return r.host.Dial(ctx, addr)
 }
 
-// Cut holds back all bytes and all new connections until [Route.Heal]. Neither end gets an error.
+// Cut stalls all traffic and new connections on the route until [Route.Heal] is called.
+// Neither end sees a connection error.
 func (r *Route) Cut() { r.host.SetCut(true) }
 
-// Heal ends the cut.
+// Heal undoes [Route.Cut], so that stalled traffic and connection attempts proceed.
 func (r *Route) Heal() { r.host.SetCut(false) }

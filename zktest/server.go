@@ -11,8 +11,8 @@ import (
 	"paddock/zk"
 )
 
-// Server is a single server, or a member of a [Cluster]. On a member, the methods Expire,
-// Drop, Freeze and Advance apply to the whole ensemble.
+// A Server is a standalone server or a member of a [Cluster]. On a member, the methods
+// Expire, Drop, Freeze and Advance apply to the whole ensemble.
 type Server struct {
 	*group
 	inner *servertest.Server
@@ -37,23 +37,25 @@ func newServer(g *group, inner *servertest.Server) *Server {
 // Addr returns the address for clients, as "host:port". A restart does not change it.
 func (s *Server) Addr() string { return s.inner.Addr() }
 
-// Connect returns a client that uses only this server. It ends with the test.
+// Connect returns a connected client that uses only this server. The client is stopped
+// automatically when the test ends.
 func (s *Server) Connect(opts ...zk.Option) *zk.Client {
 	s.t.Helper()
 	return s.connect(s.Addr(), opts)
 }
 
-// ID returns the server's id in its ensemble, or 0 for a single server.
+// ID returns the server's id in its ensemble, or 0 for a standalone server.
 func (s *Server) ID() int { return s.inner.ID }
 
 // Mode returns "standalone", "leader", "follower" or "observer". It returns "" if the server
 // is down or has no leader.
 func (s *Server) Mode() string { return s.inner.Mode() }
 
-// Log returns the messages of all the server's runs.
+// Log returns the server's log output so far, including output from before any restart.
 func (s *Server) Log() string { return s.inner.Log.String() }
 
-// DataDir returns the directory of [WithTempDir], or "" if the data is in memory.
+// DataDir returns the server's data directory if it was started with [WithTempDir], or ""
+// if its data is in memory.
 func (s *Server) DataDir() string {
 	if !s.opt.TempDir {
 		return ""
@@ -61,11 +63,12 @@ func (s *Server) DataDir() string {
 	return s.inner.DataDir
 }
 
-// Kill ends the server as kill -9 does: its connections end without another byte. The data
-// stays. The port refuses connections, and the system does not assign it to another program.
+// Kill stops the server abruptly, like kill -9: its connections close with nothing more
+// sent. Its data is kept for [Server.Restart]. Its port refuses connections but stays
+// reserved, so the system does not assign it to another program.
 //
-// Kill gives the clients up to a second to close their ends, so that a test's next request
-// does not go to the old connection.
+// Kill waits up to a second for clients to close their side, so that the test's next
+// request is not sent on a dead connection.
 func (s *Server) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,8 +87,8 @@ func (s *Server) kill() {
 	}
 }
 
-// Stop ends the server as SIGTERM does: it answers the requests in flight, and a leader
-// hands over first.
+// Stop shuts the server down gracefully, like SIGTERM, and blocks until it has stopped.
+// The server responds to the requests in flight, and a leader first transfers leadership.
 func (s *Server) Stop() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -97,8 +100,9 @@ func (s *Server) Stop() {
 	}
 }
 
-// Restart kills the server if it runs, and starts it on its data. A single server serves
-// when Restart returns. For a member, [Cluster.Leader] waits until it has joined.
+// Restart kills the server if it is running, and starts it again with its existing data.
+// A standalone server is ready for clients when Restart returns. For an ensemble member,
+// call [Cluster.Leader] to wait for it to rejoin.
 func (s *Server) Restart() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -110,8 +114,9 @@ func (s *Server) Restart() {
 	s.unwatch = s.watch()
 }
 
-// Wipe kills the server and deletes its data, as the loss of its disk does. [Server.Restart]
-// starts it again. A single server is then empty, and a member copies the data of its leader.
+// Wipe kills the server and deletes its data, simulating the loss of its disk. Call
+// [Server.Restart] to start it again: a standalone server starts empty, and an ensemble
+// member resyncs from the leader.
 func (s *Server) Wipe() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -139,13 +144,14 @@ func (s *Server) watch() (stop func()) {
 	}
 }
 
-// FillDisk leaves no room on the server's disk until free is called. A server that cannot
-// log a write does not acknowledge it and stops. It then needs [Server.Restart].
+// FillDisk simulates a full disk until free is called. If the server cannot log a write,
+// it stops without acknowledging it. To recover, call free and then [Server.Restart].
 func (s *Server) FillDisk() (free func()) {
 	s.disk.SetRoom(0)
 	return func() { s.disk.SetRoom(-1) }
 }
 
-// SlowDisk makes each flush of the server's log take d, including one that has begun.
-// SlowDisk(0) ends the delay. Kill, Stop and Restart do not wait for it.
+// SlowDisk makes each flush of the server's transaction log take d, including a flush
+// already in progress. SlowDisk(0) removes the delay. Kill, Stop and Restart are not
+// delayed.
 func (s *Server) SlowDisk(d time.Duration) { s.disk.setDelay(d) }

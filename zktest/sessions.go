@@ -14,9 +14,9 @@ import (
 	"paddock/proto"
 )
 
-// Expire ends a session as its timeout does, and reports whether it was alive. When Expire
-// returns, the ephemeral znodes are gone from the leader and its followers. The client
-// learns of the expiry when it reconnects.
+// Expire expires a session as if it had timed out, and reports whether the session was
+// alive. It blocks until the session's ephemeral znodes are gone from the leader and its
+// followers. The client learns of the expiry when it reconnects.
 func (g *group) Expire(id proto.SessionID) (alive bool) {
 	g.t.Helper()
 	servertest.Await(g.t, fmt.Sprint("the end of session ", id), func() bool {
@@ -30,8 +30,9 @@ func (g *group) Expire(id proto.SessionID) (alive bool) {
 	return alive
 }
 
-// Drop resets the connection of a session, and any bytes on their way are lost. The session
-// stays. If it has no connection, Drop waits for one.
+// Drop resets a session's connection, discarding any data in transit. The session stays
+// alive, so the client can reconnect. If the session is disconnected, Drop first waits
+// for it to connect.
 func (g *group) Drop(id proto.SessionID) {
 	g.t.Helper()
 	for _, c := range g.awaitConns(id) {
@@ -39,9 +40,10 @@ func (g *group) Drop(id proto.SessionID) {
 	}
 }
 
-// Freeze holds back all bytes on the connection of a session until thaw is called. Neither
-// end gets an error, and the client can open another connection. If the session has no
-// connection, Freeze waits for one.
+// Freeze stalls all traffic on a session's current connection until thaw is called.
+// Neither end sees a connection error. The client can still open another connection; use
+// a [Route] to prevent that. If the session is disconnected, Freeze first waits for it to
+// connect.
 func (g *group) Freeze(id proto.SessionID) (thaw func()) {
 	g.t.Helper()
 	var thaws []func()
@@ -55,16 +57,18 @@ func (g *group) Freeze(id proto.SessionID) (thaw func()) {
 	}
 }
 
-// Advance moves the servers' clock by d, and returns when that has taken effect:
+// Advance moves the servers' clock forward by d, and blocks until the effects are applied:
+//   - New transactions are stamped with the new time.
+//   - A session that is frozen, disconnected or partitioned from the leader has d added
+//     to its idle time, and expires if the total exceeds its timeout. Other sessions stay
+//     alive, because their clients would have sent pings.
+//   - Expired TTL znodes, and containers whose last child was deleted, are removed.
 //
-//   - New transactions have the new time.
-//   - A session that is frozen, disconnected or partitioned from the leader has been silent for
-//     d longer, and expires if that exceeds its timeout. The others would have sent pings, and stay.
-//   - TTL znodes that are due and emptied containers are removed.
+// A negative d only sets the clock back. Client and election timers are not affected; to
+// control those too, see [WithoutSockets].
 //
-// A negative d only sets the time back. The timers of clients and of elections do not
-// move; for that, see [WithoutSockets]. Advance waits for an election as [Cluster.Leader] does.
-// Without a quorum, only the time changes.
+// If an election is in progress, Advance waits for it as [Cluster.Leader] does. Without a
+// quorum, only the clock changes.
 func (g *group) Advance(d time.Duration) {
 	g.t.Helper()
 	g.ahead.Add(int64(d))

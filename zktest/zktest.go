@@ -11,8 +11,8 @@
 //	e.Leader().Kill()
 //
 // Servers listen on loopback, on ports that the system chooses, and keep their data in
-// memory. They end with the test, and a test that fails shows their logs. They change no
-// setting of the process, so any number can run in parallel tests.
+// memory. They stop when the test ends, and their logs are printed if it fails. They
+// change no process-wide settings, so any number can run in parallel tests.
 //
 // All methods are safe for concurrent use. A method that cannot do its work within 40
 // seconds calls t.Fatal.
@@ -27,7 +27,7 @@ import (
 	"paddock/zktest/internal/setup"
 )
 
-// An Option changes the servers of [Start] or [Ensemble].
+// An Option configures the servers started by [Start] or [Ensemble].
 type Option func(*setup.Options)
 
 func newOptions(opts []Option) setup.Options {
@@ -45,7 +45,8 @@ func newOptions(opts []Option) setup.Options {
 // WithSetting sets a key of zoo.cfg. These defaults differ from those of a server in
 // production: tickTime=500, maxSessionTimeout=60000, maxClientCnxns=0, preAllocSize=0,
 // extendedTypesEnabled=true and 4lw.commands.whitelist=*. An ensemble has initLimit=40,
-// syncLimit=4 and standaloneEnabled=false. The test's log names the keys without effect.
+// syncLimit=4 and standaloneEnabled=false. Keys that have no effect are reported in the
+// test's log.
 //
 // The test fails if the key is clientPort, clientPortAddress, dataDir or dataLogDir: the
 // package chooses these. It also fails for audit.enable, since there is no audit log.
@@ -61,11 +62,12 @@ func WithSettings(settings map[string]string) Option {
 // [Server.DataDir].
 func WithTempDir() Option { return func(o *setup.Options) { o.TempDir = true } }
 
-// WithoutSockets opens no port, so that the servers can run on the virtual time of a
-// [testing/synctest] bubble. Clients must use the method Connect or Dial.
+// WithoutSockets makes the servers use in-memory connections instead of opening ports, so
+// that they can run on the virtual time of a [testing/synctest] bubble. Clients must
+// connect through the Connect or Dial method of the [Server] or [Cluster].
 func WithoutSockets() Option { return func(o *setup.Options) { o.WithoutSockets = true } }
 
-// Start starts a single server, and returns when it serves.
+// Start starts a standalone server and blocks until it is ready for clients.
 func Start(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	g := newGroup(t, newOptions(opts))
@@ -77,7 +79,8 @@ func Start(t testing.TB, opts ...Option) *Server {
 	return g.servers[0]
 }
 
-// Ensemble starts n voting servers with the ids 1 to n, and returns when all serve.
+// Ensemble starts n voting servers with ids 1 to n, and blocks until they have elected a
+// leader and all are ready for clients.
 func Ensemble(t testing.TB, n int, opts ...Option) *Cluster {
 	t.Helper()
 	if n < 1 {

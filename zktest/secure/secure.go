@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package secure adds TLS and SASL to the servers of zktest. It is a package of its own because
-// it needs the modules for key stores and Kerberos.
+// Package secure adds TLS and SASL support to zktest servers. It is a separate package
+// because it depends on additional modules for key stores and Kerberos.
 //
 //	s := zktest.Start(t, secure.Enable(), zktest.WithSetting("saslUser.bob", "secret"))
 package secure
@@ -12,6 +12,6 @@ import (
 	"paddock/zktest/internal/setup"
 )
 
-// Enable lets the servers use the settings for TLS and SASL. Without it, a server that needs
-// them does not start.
+// Enable returns an option that turns on support for the TLS and SASL settings. Without
+// it, a server configured to use TLS or SASL fails to start.
 func Enable() zktest.Option { return func(o *setup.Options) { o.Security = seclibs.Libraries{} } }
