@@ -40,13 +40,14 @@ func TestMessagesExist(t *testing.T) {
 
 func TestAutomaticBehaviourQuotesTheProgram(t *testing.T) {
 	all := strings.Join(literals(t), "\n")
-	table := regexp.MustCompile(`(?m)^\| Trigger \|.*(\n\|.*)+`).FindString(read(t, "docs/reference/differences.md"))
-	if table == "" {
+	page := read(t, "docs/reference/differences.md")
+	tables := regexp.MustCompile(`(?m)^\| Trigger \|.*(\n\|.*)+`).FindAllString(page, -1)
+	if len(tables) == 0 {
 		t.Fatal("the page has no table")
 	}
 	all += read(t, "docs/reference/metrics.md") // generated; the program assembles some names
 	quoted := regexp.MustCompile("`([^`]+)`")
-	for row := range strings.Lines(table) {
+	for row := range strings.Lines(strings.Join(tables, "\n")) {
 		for _, m := range quoted.FindAllStringSubmatch(strings.Split(row, "|")[3], -1) {
 			if !strings.Contains(all, m[1]) {
 				t.Errorf("the program has no message or metric %q", m[1])
