@@ -43,12 +43,14 @@ func quoteFigures(t *testing.T, page string) string {
 	}
 	var b strings.Builder
 	versions := find("bench/run table`, with (paddock [\\d.]*\\d), Apache ZooKeeper ([\\d.]*\\d) .*and (etcd [\\d.]*\\d)")
-	fmt.Fprintf(&b, "\n| | %s | Apache %s | %s | Baseline |\n|---|--:|--:|--:|--:|\n", versions[1], versions[2], versions[3])
+	fmt.Fprintf(&b, "\n| | %s | Apache %s | %s |\n|---|--:|--:|--:|\n", versions[1], versions[2], versions[3])
 	for _, label := range quotedFigures {
-		fmt.Fprintln(&b, find(`(?m)^\| ` + label + `.*`)[0])
+		// The label and three servers. The baseline needs an explanation, so the README omits it.
+		fmt.Fprintln(&b, find(`(?m)^\| ` + label + `([^|\n]*\|){4}`)[0])
 	}
 	killed := find(`\| Process killed \(SIGKILL\) \| (\S+ s) \| \S+ s \| (\S+ s) \| \S+ s \| (\S+ s) `)
-	fmt.Fprintf(&b, "| Pause in writes when the leader is killed (50 ms resolution) | %s | – |\n", strings.Join(killed[1:], " | "))
+	fmt.Fprintf(&b, "| Pause in writes when the leader is killed (50 ms resolution) | %s |\n",
+		strings.Join(killed[1:], " | "))
 	silent := find(`\| (paddock [\d.]+): median .* (Apache [\d.]+): median .*\n.*\n` +
 		`\| Host unreachable \| (\S+ s) \| \S+ s \| (\S+ s) `)
 	fmt.Fprintf(&b, "\nWhen the leader's host becomes unreachable, writes pause for %s with %s, and for %s with %s.\n\n",
