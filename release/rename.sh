@@ -100,8 +100,14 @@ update_manual() {
 	edit 'image\.registry=\Kregistry\.example(.*)image\.tag=\S+' '""$1image.tag=""' docs/start/migration-helm.md
 	edit 'file://\.\./paddock' '$charts' docs/start/migration-helm.md
 	edit '^helm \w+ \w+ \Kdeploy/helm' '$charts' docs
-	# Append to the first section.
-	edit '\A(?s:.*?^## .*?)\K(?=\n## )' \
+}
+
+update_changelog() {
+	# This matches the newest release's heading and summary, up to the blank line before the next heading.
+	local summary='\A(?>(?s:.*?^## .*?)(?=\n##))'
+	# Add the heading unless it is there, and then append to its list.
+	edit "$summary"'\K(\n### Upgrade notes\n\n)?' '\n### Upgrade notes\n\n' CHANGELOG.md
+	edit "$summary"'\n### Upgrade notes\n\n(?s:.*?)\K(?=\n##)' \
 		'- **The Go module is now `$address`.** Change imports such as `paddock/zk` to `$address/zk`, and remove the `replace` directive.
 - The chart and the manifests now pull `$image` by default.\n' CHANGELOG.md
 }
@@ -129,6 +135,7 @@ rename_module
 rename_image
 update_readme
 update_manual
+update_changelog
 git diff -z --name-only --diff-filter=M -- '*.go' | xargs -0 gofmt -w
 git diff -z --name-only -- '*go.mod' | xargs -0 -n 1 go mod edit -fmt
 trap - EXIT
