@@ -116,7 +116,9 @@ func (c *Client) result(r *request, events <-chan Event) (OpResult, error) {
 	return res, nil
 }
 
-// AsyncMulti is the asynchronous form of [Client.Multi]; see [Client.Async].
+// AsyncMulti starts a [Client.Multi] and returns at once. It accepts the same operations,
+// including [CheckOp], and [Future.Wait] returns the same results and errors. See
+// [Client.Async] for the order of calls and the scope of ctx.
 func (c *Client) AsyncMulti(ctx context.Context, ops ...Op) *Future[[]OpResult] {
 	return c.multi(ctx, proto.OpMulti, ops)
 }

@@ -73,10 +73,12 @@ func ListOp(path string, opt ListOptions) Op {
 	return Op{code: proto.OpFilteredList, path: path, list: opt}
 }
 
-// DescendantsOp returns an Op that lists the paths of a znode's descendants in
-// OpResult.Names, breadth first. It omits subtrees that the client may not read, and
-// silently truncates the list to limit paths. It is valid only for Async, and is a
-// ClickHouse Keeper extension; see [Client.Features].
+// DescendantsOp returns an Op that lists a znode's descendants, breadth first.
+// OpResult.Names holds their full paths, such as "/a/b/c", without the chroot. The list
+// omits subtrees that the client may not read, and is silently truncated to limit paths.
+//
+// The Op fails with [ErrBadArguments] if limit is less than 1. It is valid only for
+// Async, and is a ClickHouse Keeper extension; see [Client.Features].
 func DescendantsOp(path string, limit int) Op {
 	return Op{code: proto.OpListRecursive, path: path, limit: limit}
 }

@@ -36,8 +36,10 @@
 // [Client.Async] starts a call without waiting for it, so one goroutine can have
 // many in flight. [WithHooks] observes calls for metrics and traces.
 //
-// Errors have the type [*Error]. The errors named in this documentation are wrapped, so
-// test for them with errors.Is, as in errors.Is(err, zk.ErrNoNode).
+// A failed request returns an [*Error]. [Connect], [ParseServers], [LookupServers],
+// [CheckPath] and [Client.SetServers] return other error types, as does
+// [Client.EndSession] for [ErrAuthFailed]. The errors named in this documentation are
+// wrapped, so test for them with errors.Is, as in errors.Is(err, zk.ErrNoNode).
 //
 // # Security
 //

@@ -90,12 +90,14 @@ func NewDoubleBarrier(c *zk.Client, path string, size int, opts ...Option) *Doub
 // that arrives while the group is inside the barrier enters immediately. If Enter fails,
 // the caller no longer counts towards the group's size.
 //
-// A member misses its group, and waits for the next one, if it restarts after the group
-// has left. The same happens if it disconnects before the barrier opens and is still
-// disconnected when a kazoo member begins to leave.
+// The barrier keeps no record of finished phases. A member that calls Enter after the
+// others have left, for example after a restart, waits for the next phase. So does a
+// member that stays disconnected from before the barrier opens until a kazoo client begins
+// to leave, because kazoo closes the barrier at that point.
 //
 // Enter returns [ErrMalformed] if another program has created a persistent or unreadable
-// child under the barrier's path.
+// child under the barrier's path. It also fails if the group's size is less than 1, or if
+// this member has already entered and has not called [DoubleBarrier.Leave].
 func (b *DoubleBarrier) Enter(ctx context.Context) error {
 	if b.size < 1 {
 		return fmt.Errorf("recipes: barrier %s: the size %d is less than 1", b.path, b.size)

@@ -29,6 +29,9 @@ func NewIDGenerator(c *zk.Client, path string, block int, opts ...Option) *IDGen
 
 // Next returns a new id, starting from 1. It contacts the server only when it needs a new
 // block. Failed calls and partly used blocks leave gaps in the sequence.
+//
+// Next returns [zk.ErrBadArguments] if the block size is less than 1. Reserving a block
+// can fail with any error from [Counter.Add].
 func (g *IDGenerator) Next(ctx context.Context) (int64, error) {
 	if g.block < 1 {
 		return 0, fmt.Errorf("recipes: a block of %d ids: %w", g.block, zk.ErrBadArguments)

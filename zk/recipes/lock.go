@@ -40,9 +40,12 @@ func NewWriteLock(c *zk.Client, path string, opts ...Option) *Lock {
 	return &Lock{[]base{newBase(c, path, opts)}, contender.Write}
 }
 
-// NewMultiLock returns a lock that holds the exclusive locks at all paths, or none. It
-// takes them in sorted order, so two such locks cannot deadlock. Its fencing token
-// ([Hold.Fence]) is valid for every path.
+// NewMultiLock returns a lock that combines the exclusive locks at paths. Its fencing
+// token ([Hold.Fence]) is valid for every path.
+//
+// [Lock.Acquire] takes the locks in sorted order, so two multi-locks cannot deadlock. It
+// holds the earlier locks while it waits for the next, and releases them if it fails. It
+// returns an error if paths is empty.
 func NewMultiLock(c *zk.Client, paths []string, opts ...Option) *Lock {
 	l := &Lock{marker: contender.Lock}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {

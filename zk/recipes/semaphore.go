@@ -34,7 +34,7 @@ const kazooGuard = "-__lock__"
 // NewSemaphore returns the semaphore at path, which admits up to limit holders. All its
 // users must pass the same limit. Only the [Kazoo] layout enforces this: it stores the
 // limit, and Acquire fails on a mismatch. Acquire returns [ErrMalformed] if it finds a
-// holder that uses a different [Layout].
+// holder that uses a different [Layout]. It also fails if limit is less than 1.
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
 	b := newBase(c, path, opts)
 	if b.layout == Kazoo {
