@@ -22,6 +22,8 @@ import (
 	"paddock/zk"
 )
 
+const undoKindsHint = "To revert changed values, add --values. To revert changed ACLs, add --acls."
+
 func undoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "undo PATH --since POINT",
@@ -81,7 +83,11 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 		defer c.Close()
 		s.Path = args[0]
 		return w.write(cmd.Context(), files, c, func(sessions []proto.SessionID) (*undo.Target, error) {
-			return undo.Find(cmd.Context(), files, s, kinds, sessions...)
+			target, err := undo.Find(cmd.Context(), files, s, kinds, sessions...)
+			if errors.Is(err, undo.ErrNothingDeleted) && !kinds.Values {
+				err = fmt.Errorf("%w\n%s", err, undoKindsHint)
+			}
+			return target, err
 		})
 	}
 	return cmd

@@ -27,7 +27,9 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	undo := "undo /config --since 10m --auth digest:operator:secret" + server
 	wantPast(t, from, "history /config --since 0x6", 0, "time=* op=delete path=/config user=digest:alice *")
 	wantPast(t, from, undo+"/app", 1, "*without a chroot")
-	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *")
+	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *", "*add --values*add --acls.")
+	wantPast(t, from, undo+" --session 0x1 --values", 1, "paddock: no client deleted * or changed its value *")
+	wantPast(t, from, undo+" --session 0x1 --acls", 1, "paddock: no client changed an ACL *")
 	wantPast(t, from, undo+" --until 0x5 --session 0 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
 		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,"from":"0x5",*"server":"`+s.Addr()+`",*"to":"0x5",*}`)
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
