@@ -172,8 +172,11 @@ func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
 		return fmt.Errorf("name the server with --server and --from: %w", err)
 	case closed && (err != nil || hasPlainServerBeside(s)): // a plain server may start later
 		return nil
-	case err != nil:
+	case errors.Is(err, local.ErrSeveral):
 		printWarning("History needs --from: " + err.Error())
+		return nil
+	case err != nil:
+		printWarning("the History page is unavailable: " + explainLookup(nil, err, fromAdvice()).Error())
 		return nil
 	case closed:
 		e.Login.Servers = s.ClientAddr(e.Login.TLS() != nil)

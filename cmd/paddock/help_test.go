@@ -69,7 +69,6 @@ func TestAnUnknownWordGetsTwoLines(t *testing.T) {
 		{"server --datadir x", 2, "Did you mean --data-dir?"},
 		{"server --nosuch", 2, "paddock server --help lists the flags"},
 		{"help sevrer", 0, "Did you mean paddock server?"},
-		{"get /colour", 2, "paddock cli get /colour"},
 		{"get /colour --server x", 2, "paddock cli get PATH"},
 	} {
 		dir := t.TempDir()

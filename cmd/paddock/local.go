@@ -105,7 +105,7 @@ func openLocalFiles(ctx context.Context, settings *dial.Settings) (*past.Files, 
 	}
 	s, err := useLocalServer(ctx, "--from")
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
+		return nil, nil, explainLookup(defaultErr, err, fromAdvice())
 	}
 	files, err = openFiles(s.Source)
 	return files, s, err

@@ -91,6 +91,7 @@ func (h *testHost) createAndDelete(flags, value string) {
 const (
 	packageConfig = "@/etc/zookeeper/zoo.cfg"
 	undoConfig    = "undo /config --since 10m"
+	dataNotFound  = "cannot find the data directory of a running server\n"
 	foundLocal    = "using the local server: "
 	foundDefault  = "using the default data directory: @/home"
 )
@@ -108,7 +109,8 @@ func (h *testHost) wantChoiceOfSources() {
 func TestLookupAmongSeveralServers(t *testing.T) {
 	t.Parallel()
 	onTestHost(t, func(h *testHost) {
-		h.want(undoConfig, 1, "found no running local server", "--from (its zoo.cfg) and --server")
+		h.want(undoConfig, 1, dataNotFound)
+		h.want("get /colour", 2, dataNotFound, "paddock cli get /colour\n")
 		h.setenv("ZOOCFGDIR=@/other")
 		first, _ := h.serve(packageConfig, "dataDir=@/a clientPort=2182 admin.serverPort=8082")
 		second, _ := h.serve("@/other/zoo.cfg", "dataDir=@/b clientPort=2183 admin.serverPort=8083")
@@ -131,6 +133,56 @@ func TestLookupAmongSeveralServers(t *testing.T) {
 		h.want(undoConfig, 0, foundLocal+packageConfig, "1 created")
 		first.Kill()
 		h.want("backup @/copy", 1, packageConfig+": no paddock server is running in @/a")
+	})
+}
+
+// suggestedCommand checks that out reports the missing data directory once, and returns the arguments of its example.
+func (h *testHost) suggestedCommand(out string) string {
+	h.t.Helper()
+	example := regexp.MustCompile(`for example:\n  paddock (.*)\n`).FindStringSubmatch(out)
+	if example == nil || strings.Count(out, dataNotFound) != 1 || strings.Count(out, "--from") != 1 {
+		h.t.Fatalf("want one error, one example and one --from:\n%s", out)
+	}
+	return example[1]
+}
+
+func TestSuggestedCommandsWorkWithAnUnlistedConfig(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.write("@/zoo.cfg", "dataDir=data\nclientPort=2181")
+		h.start("server zoo.cfg")
+		h.createAndDelete("", "a")
+		for _, tt := range []struct {
+			line   string
+			status int
+			result string
+		}{
+			{"history /config", 2, "op=delete"},
+			{"backup copy", 1, "backup=full"},
+			{undoConfig, 1, "1 created"},
+		} {
+			out := h.want(tt.line, tt.status, dataNotFound+"Specify")
+			h.want(h.suggestedCommand(out), 0, tt.result)
+		}
+		console, log := startLogged(t, h.command("console"), "  paddock console")
+		console.Kill()
+		startLogged(t, h.command(h.suggestedCommand(log.String())), "token=")
+	})
+}
+
+func TestLookupErrorKeepsTheDetails(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		plain, _ := h.start("server")
+		h.createAndDelete("", "a")
+		plain.Stop(t, syscall.SIGTERM)
+		h.write(packageConfig, "dataDir=@/a")
+		h.serve("@/zoo.cfg", "dataDir=@/b clientPort=2181")
+		h.createAndDelete("", "b")
+		out := h.want(undoConfig, 1,
+			"\n  "+packageConfig+": no paddock server is running in @/a",
+			"\n  the server at localhost:2181 does not use @/home")
+		h.want(h.suggestedCommand(out), 0, "1 created")
 	})
 }
 

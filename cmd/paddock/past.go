@@ -57,7 +57,7 @@ func openPeriod(from string, since, until past.Moment) (*past.Files, error) {
 		return nil, fmt.Errorf("%w; run the command as the server's user", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w (--from names the server's zoo.cfg, its data directory or a backup)", err)
+		return nil, &sourceError{err, " (--from names the server's zoo.cfg, its data directory or a backup)"}
 	}
 	files.Progress, files.Warn = terminal.NewProgress(os.Stderr), printWarning
 	return files, nil

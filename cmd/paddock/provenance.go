@@ -37,8 +37,11 @@ func checkDefaultSource(ctx context.Context, files *past.Files, addr string, set
 }
 
 func errNotDefault(files *past.Files, addr string) error {
-	return fmt.Errorf("the server at %s does not use %s, the default of --from: name that server's zoo.cfg or data directory with --from, "+
-		"or name this directory if you mean it", addr, files.DataDir)
+	return &sourceError{
+		cause: fmt.Errorf("the server at %s does not use %s", addr, files.DataDir),
+		advice: ", the default of --from: name that server's zoo.cfg or data directory with --from, " +
+			"or name this directory if you mean it",
+	}
 }
 
 // checkSource comes before a session writes what files have at path.

@@ -163,7 +163,7 @@ func (w *writeFlags) open(ctx context.Context, from string, since, until past.Mo
 func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr error) (*past.Files, *zk.Client, error) {
 	s, err := useLocalServer(ctx, "--from (its zoo.cfg) and --server (its address)")
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; %w", defaultErr, err)
+		return nil, nil, explainLookup(defaultErr, err, fromAndServerAdvice(dial.DefaultServer))
 	}
 	if err := logInToLocalServer(&w.login, s); err != nil {
 		return nil, nil, err

@@ -27,6 +27,16 @@ import (
 // ErrSeveral means that more than one server may be running.
 var ErrSeveral = errors.New("found several local servers")
 
+// A NotFoundError means that no running server was found.
+type NotFoundError struct {
+	Details []string // one line for each installation that is unreadable or stopped
+}
+
+func (e *NotFoundError) Error() string {
+	lines := append([]string{"found no running local server"}, e.Details...)
+	return strings.Join(lines, "\n  ")
+}
+
 // A Server is a running server.
 type Server struct {
 	Source   string         // its zoo.cfg, or its directories if Config is nil; in the syntax of --from
@@ -91,8 +101,7 @@ func Find(etc, program string) (*Server, error) {
 	case len(running) == 1:
 		return running[0], nil
 	}
-	lines := slices.Concat([]string{"found no running local server"}, candidates, stopped)
-	return nil, errors.New(strings.Join(lines, "\n  "))
+	return nil, &NotFoundError{Details: slices.Concat(candidates, stopped)}
 }
 
 // OtherSources returns the zoo.cfg of each installation, running or not, that has data in another directory than dir.
