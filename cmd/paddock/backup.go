@@ -7,7 +7,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +22,7 @@ import (
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
+	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/userdir"
@@ -227,12 +231,26 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 }
 
 func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, error) {
+	announceNewDestination(dir)
 	unlock, err := backup.Claim(dir)
 	if err != nil {
 		return backup.Result{}, err
 	}
 	defer unlock()
 	return backup.ToDir(ctx, b.Options, dir)
+}
+
+// announceNewDestination names a directory that the backup is about to create, because "paddock backup list" looks
+// like a subcommand. It prints only on a terminal, since cron mails any output.
+func announceNewDestination(to string) {
+	if store.IsURL(to) || !terminal.Is(os.Stderr) {
+		return
+	}
+	_, err := os.Stat(to)
+	if errors.Is(err, fs.ErrNotExist) {
+		dir, _ := filepath.Abs(to)
+		fmt.Fprintln(os.Stderr, "paddock: creating the backup directory", cmp.Or(dir, to))
+	}
 }
 
 // askSrvr also returns the address that it has asked.

@@ -66,6 +66,47 @@ func showingProgress(t *testing.T, cmd *exec.Cmd, text string) (*process.Process
 	return p, screen
 }
 
+func TestBackupNamesANewDestinationOnlyOnATerminal(t *testing.T) {
+	t.Parallel()
+	const notice = "creating the backup directory "
+	from := dataWithZnodes(t, 1)
+	for name, flags := range map[string][]string{"single backup": nil, "chains": {"--keep-for", "7d"}} {
+		t.Run(name, func(t *testing.T) {
+			dir, err := filepath.EvalSymlinks(t.TempDir())
+			must(t, err)
+			command := func(to string) *exec.Cmd {
+				cmd := paddock(append([]string{"backup", to, "--from", from}, flags...)...)
+				cmd.Dir = dir
+				return cmd
+			}
+			if out := outputOnTerminal(t, command("list")); !strings.Contains(out, notice+filepath.Join(dir, "list")) {
+				t.Errorf("new directory: %q", out)
+			}
+			if out := outputOnTerminal(t, command("list")); strings.Contains(out, notice) {
+				t.Errorf("existing directory: %q", out)
+			}
+			out, err := command("piped").CombinedOutput()
+			if err != nil || strings.Contains(string(out), notice) {
+				t.Errorf("without a terminal: %q, %v", out, err)
+			}
+		})
+	}
+}
+
+// outputOnTerminal runs cmd, which must succeed, and returns what it printed on its terminal.
+func outputOnTerminal(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	screen, err := pty.Start(cmd)
+	must(t, err)
+	defer screen.Close()
+	out, _ := io.ReadAll(screen) // Linux reports the end as EIO
+	err = cmd.Wait()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
 func TestBackupAndRestoreOnATerminal(t *testing.T) {
 	t.Parallel()
 	dir, to, temp := t.TempDir(), t.TempDir(), t.TempDir()

@@ -139,6 +139,7 @@ func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, 
 	if err != nil {
 		return chains.Report{}, err
 	}
+	announceNewDestination(to)
 	run.KeepFor = b.schedule.keepFor
 	return chains.Run(ctx, target, chains.Options{Options: run.Options, Unattended: b.schedule.given()})
 }
