@@ -159,3 +159,24 @@ func TestServerFlagIsLikeAnArgument(t *testing.T) {
 		}
 	}
 }
+
+func TestCompletionOffersShellCommands(t *testing.T) {
+	t.Parallel()
+	const files, noFiles = ":0\n", ":4\n" // cobra's directives
+	for _, tt := range []struct{ name, line, want string }{
+		{"first word", "cli dele", "delete\ndeleteall\n" + noFiles},
+		{"after options", "cli -server localhost:2181 -r who", "whoami\n" + noFiles},
+		{"after help", "cli help who", "whoami\n" + noFiles},
+		{"no match", "cli nosuch", noFiles},
+		{"value of an option", "cli -jaas c", files},
+		{"argument of a command", "cli import c", files},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			out, err := paddock(strings.Fields("__completeNoDesc " + tt.line)...).Output()
+			must(t, err)
+			if string(out) != tt.want {
+				t.Errorf("got %q, want %q", out, tt.want)
+			}
+		})
+	}
+}

@@ -130,6 +130,7 @@ func cliCommand() *cobra.Command {
 		Use:                "cli [-server HOST:PORT[,HOST:PORT...][/chroot]] [COMMAND [ARG...]]",
 		Short:              "read and write znodes from a shell, like zkCli",
 		DisableFlagParsing: true,
+		ValidArgsFunction:  completeShellCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if code := shell.Run(cmd.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != 0 {
 				return &exitError{code, errors.New("")}
@@ -143,6 +144,14 @@ func cliCommand() *cobra.Command {
 		fmt.Fprint(cmd.OutOrStdout(), strings.ReplaceAll(text.String(), "\t", "  ")) // indented like all other help
 	})
 	return cmd
+}
+
+func completeShellCommand(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	matches, ok := shell.CompleteCommand(args, prefix)
+	if !ok {
+		return nil, cobra.ShellCompDirectiveDefault // the word may be a file name
+	}
+	return matches, cobra.ShellCompDirectiveNoFileComp
 }
 
 func versionCommand() *cobra.Command {

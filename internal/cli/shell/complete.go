@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,6 +39,25 @@ func complete(ctx context.Context, c *zk.Client, text string) (begun string, end
 		}
 	}
 	return begun, endings
+}
+
+// CompleteCommand returns the commands that start with prefix, each as "name\tsummary", for completion in the user's
+// login shell. ok is false if no command name can follow args, the words after "paddock cli".
+func CompleteCommand(args []string, prefix string) (matches []string, ok bool) {
+	flags := new(shell).flags()
+	err := flags.Parse(args)
+	wantsName := flags.NArg() == 0 || slices.Equal(flags.Args(), []string{"help"})
+	if err != nil || !wantsName || strings.HasPrefix(prefix, "-") {
+		return nil, false
+	}
+	for _, group := range commandGroups {
+		for _, c := range group.commands {
+			if strings.HasPrefix(c.name, prefix) {
+				matches = append(matches, c.name+"\t"+c.text)
+			}
+		}
+	}
+	return matches, true
 }
 
 // candidates returns the words, other than paths, that can follow before.

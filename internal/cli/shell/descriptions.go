@@ -19,7 +19,7 @@ var descriptions = map[string]string{
 	"getAcl":               "Prints the ACL; `-s` adds the stat.",
 	"getAllChildrenNumber": "Prints the number of descendants.",
 	"getEphemerals":        "Lists the session's ephemeral znodes whose paths begin with `path`.",
-	"help":                 "Prints the syntax of one or all commands.",
+	"help":                 "Lists the commands, or explains one.",
 	"history":              "Prints recent commands with their numbers.",
 	"listquota":            "Prints a quota and its current usage.",
 	"ls":                   "Lists the children: `-s` with the stat, `-R` all descendants. `-w` sets a watch.",

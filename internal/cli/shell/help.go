@@ -123,6 +123,10 @@ func runHelp(_ context.Context, s *shell, a *arguments) error {
 		if s.json {
 			return writeJSON(s.out, helpJSON(commands...))
 		}
+		if s.out.terminal {
+			printOverview(s.out)
+			return nil
+		}
 		Usage(s.out)
 		return nil
 	}
