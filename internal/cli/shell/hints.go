@@ -161,11 +161,13 @@ func permissionHint(cmd *command, e *zk.Error) string {
 func versionHint(cmd *command, path string) string {
 	switch cmd.name {
 	case "reconfig":
-		return "The configuration has another version than -v names. `config` shows the present one."
+		return "The configuration's version does not match -v. `config` shows the current version."
 	case "setAcl":
-		return fmt.Sprintf("The ACL has another version than -v names. `getAcl -s %s` shows the ACL and its aclVersion.", asWord(path))
+		return fmt.Sprintf("The ACL's version does not match -v. `getAcl -s %s` shows the current aclVersion.",
+			asWord(path))
 	case "set", "delete":
-		return fmt.Sprintf("The znode has another version than -v names. `get -s %s` shows its data and its dataVersion.", asWord(path))
+		return fmt.Sprintf("The znode's version does not match -v. `get -s %s` shows the current dataVersion.",
+			asWord(path))
 	}
 	return "Another client has changed the znode meanwhile. Look at it, and try again."
 }
