@@ -317,7 +317,7 @@ func (b *Ballots) admit(era context.Context, sid int64, known bool, c *ballot) (
 	}
 	if c.arrival != 0 {
 		if c.arrival < p.arrival {
-			return nil, fmt.Errorf("server %d has come again since", sid)
+			return nil, fmt.Errorf("server %d has already opened a newer connection", sid)
 		}
 		p.arrival = c.arrival
 	}

@@ -163,6 +163,29 @@ func TestAConnectionReplacesTheOlder(t *testing.T) {
 	})
 }
 
+func TestASlowHandshakeDoesNotReplaceANewerConnection(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		dir := newDirectory()
+		log, logger := newLogged()
+		five := newBallotRig(t, dir, 5, func(o *BallotOptions) { o.Logger = logger })
+		dir.set(7, quorum.Member{ID: 7, Addrs: []quorum.Addr{elsewhere}})
+		older := rawDial(t, own(five.Ballots))
+		newer := introduce(t, own(five.Ballots), 7, elsewhere)
+		five.event("up", 7, 1)
+		_, err := older.Write(appendHello(nil, 7, []quorum.Addr{elsewhere}, false))
+		if err != nil {
+			t.Fatal(err)
+		}
+		closed(t, older)
+		newer.send("vote")
+		five.got(7, "vote")
+		five.Close()
+		if !strings.Contains(log.String(), "server 7 has already opened a newer connection") {
+			t.Errorf("the log does not explain the refusal:\n%s", log)
+		}
+	})
+}
+
 // TestALowerOneEndsItsOldConnection: it would not have dialled if it had one.
 func TestALowerOneEndsItsOldConnection(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
