@@ -15,8 +15,8 @@ import (
 	"paddock/zk"
 )
 
-var errForeignJSON = errors.New(`this JSON is no export of paddock: import takes the {"format":1,"root":…,"znodes":[…]} ` +
-	"of export, or zkui's lines /parent=name=value")
+var errForeignJSON = errors.New("this JSON is not a paddock export: " +
+	`expected {"format":1,"root":…,"znodes":[…]}, or zkui lines such as /parent=name=value`)
 
 // parseJSON holds one znode at a time.
 func (d *Dump) parseJSON(r io.Reader) (err error) {
