@@ -174,6 +174,7 @@ export const tests = {
     await tab.page.context().clearCookies();
     await tab.open(tab.link.href);
     await tab.visit('tree/till/config');
+    await tab.page.getByRole('button', { name: 'Set name' }).waitFor();
     await tab.field('Your name').fill('night shift');
     await tab.glance('name');
     await tab.press('Use this name');

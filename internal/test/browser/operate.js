@@ -160,6 +160,10 @@ export const tests = {
     await command([...admin, 'set', 'limit.shop=path:/dubbo requests=20']);
     await tab.visit('load');
     await tab.shows(tab.card('Memory'), /\/kafka\s+znodes\s+[\d.]+ KiB\s+\d+ %/, 'data limit');
+    await tab.shows(tab.card('Memory').getByRole('row').last(), 'Everything else');
+    const shares = await tab.card('Memory').getByRole('table').locator('.share').allInnerTexts();
+    const total = shares.reduce((sum, text) => sum + (text.includes('<') ? 0.5 : parseInt(text, 10)), 0);
+    assert.ok(Math.abs(total - 100) <= shares.length / 2, `the rounded shares add up to ${total} %`);
     await tab.shows(tab.card('Rate and connection limits'), /shop\s+requests=20/, ...servers.map((server) => server.address));
     const reader = session(address, ...Array(300).fill(`get ${providerPath}`));
     await tab.shows(tab.main.getByRole('region').first(), 'Throttled clients', /shop\s+requests=20\s+at its limit/);

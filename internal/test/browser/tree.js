@@ -32,6 +32,11 @@ export const tests = {
     await tab.shows(tab.card('Children'), '数据库');
   },
 
+  async 'the root shows its number of children without a number of changes'(tab) {
+    await tab.visit('tree/');
+    await tab.shows(tab.card('Stat'), /Children\s+\d+\s*$/);
+  },
+
   async 'HBase’s messages and Java’s strings are decoded above their bytes'(tab, { address, cli }) {
     const master = '\xff\0\0\0\x0cmaster:16000PBUF\x0a\x1b\x0a\x0fhb1.example.com\x10\x80\x7d\x18\x80\xd0\xea\xb6\xb7\x33\x10\x00\x18\x8a\x7d';
     await put(address, { '/hbase/master': Buffer.from(master, 'latin1'), '/hbase/java': Buffer.from('\xac\xed\0\x05t\0\x05hello', 'latin1') });

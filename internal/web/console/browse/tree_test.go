@@ -64,6 +64,16 @@ func TestZnode(t *testing.T) {
 	})
 }
 
+func TestRootShowsOnlyTheNumberOfChildren(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := consoletest.NewSite(t, false)
+		s.Create("/a", "", "/b", "", "/c", "", "/a/child", "")
+		s.Get("/api/v1/znode?path=/").Want(http.StatusOK, `{"name":"Children","text":"4"}`)
+		chrooted := consoletest.For(t, s.Servers+"/a", "")
+		chrooted.Get("/api/v1/znode?path=/").Want(http.StatusOK, "1, after 1 change,")
+	})
+}
+
 func TestOwner(t *testing.T) {
 	for words, want := range map[string]string{"*": `"address":"127.0.0.1:`, "srvr": "add cons to 4lw.commands.whitelist"} {
 		t.Run(words, func(t *testing.T) {

@@ -43,7 +43,7 @@ export function bar(about, context) {
       h('button', { type: 'button', class: 'button quiet who', title: 'ZooKeeper credentials', 'data-key': 'who', onclick: () => editCredentials(context) },
         icon('user'), h('span', {}, who || 'Credentials')),
       about.name !== undefined && !about.readOnly && h('button', { type: 'button', class: 'button quiet who name', title: 'Your name in History', 'data-key': 'name', onclick: () => editName(about.name ?? '', restart) },
-        icon('edit'), h('span', {}, about.name || 'No name')),
+        icon('edit'), h('span', {}, about.name || 'Set name')),
       iconButton('theme', 'Switch between light and dark', switchTheme),
       about.loggedIn && button('Log out', () => call('delete', '/api/v1/login').finally(forgetName).then(restart, restart), { kind: 'quiet' })),
   ];

@@ -11,6 +11,7 @@ import { pathText } from '../ui/path.js';
 /** @import { Schemas } from '../api/client.js' */
 /** @typedef {Schemas['LoadRule']} Rule */
 /** @typedef {NonNullable<Schemas['Load']['memory']>[number]} Holder */
+/** @typedef {Partial<Holder> & Pick<Holder, 'name' | 'bytes'>} MemoryRow A holder, or the remainder, which has no kind. */
 
 const measures = /** @type {const} */ ([
   ['requests_per_second', 'Requests/s', figure],
@@ -69,10 +70,10 @@ export function memoryCard([server, ...holders], chroot) {
   // The names are the whole server's, so below a chroot they lead nowhere.
   const pathOrLink = (/** @type {string} */ path) =>
     (chroot || path.endsWith('(hidden)') ? pathText(path) : znodeLink(path));
-  const nameOf = (/** @type {Holder} */ { kind, name, session, grown_at: grownAt = name }) => (kind === 'znodes'
+  const nameOf = (/** @type {MemoryRow} */ { kind, name, session, grown_at: grownAt = name }) => (kind === 'znodes'
     ? [pathOrLink(name), grownAt !== name && [h('span', { class: 'muted' }, ' grows in '), pathOrLink(grownAt)]].flat()
     : h('span', { class: 'mono' }, name, ' ', h('span', { class: 'muted' }, session)));
-  const grown = { title: 'Growth', class: 'number', cell: (/** @type {Holder} */ holder) => bytes(holder.grown_bytes ?? 0) };
+  const grown = { title: 'Growth', class: 'number', cell: (/** @type {MemoryRow} */ row) => row.kind && bytes(row.grown_bytes ?? 0) };
   return card('Memory',
     [
       h('span', { class: 'muted' }, `${bytes(server.bytes)} on `, h('span', { class: 'mono' }, server.name), percent === null && ', which has no data limit'),
@@ -80,10 +81,21 @@ export function memoryCard([server, ...holders], chroot) {
       server.refusing && h('strong', {}, `New data is rejected for ${server.refusing.join(', ')}`),
     ],
     table('Memory usage', [
-      { title: 'Used by', class: 'wide', cell: nameOf },
+      { title: 'Used by', class: 'wide', cell: (row) => (row.kind ? nameOf(row) : h('span', { class: 'muted' }, row.name)) },
       { title: 'Kind', cell: ({ kind }) => kind },
       ...(holders.some((holder) => holder.grown_bytes) ? [grown] : []),
       { title: 'Size', class: 'number', cell: (holder) => bytes(holder.bytes) },
       { title: 'Share', class: 'number', cell: (holder) => share((100 * holder.bytes) / server.bytes) },
-    ], holders.slice(0, mostHolders)));
+    ], withRemainder(holders.slice(0, mostHolders), server.bytes)));
+}
+
+/**
+ * Adds a row for the memory that the holders do not account for, so that the shares add up.
+ * @param {Holder[]} holders They can exceed the total, because some may be on other servers.
+ * @param {number} total
+ * @returns {MemoryRow[]}
+ */
+function withRemainder(holders, total) {
+  const remainder = holders.reduce((left, holder) => left - holder.bytes, total);
+  return remainder > 0 ? [...holders, { name: 'Everything else', bytes: remainder }] : holders;
 }
