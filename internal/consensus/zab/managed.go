@@ -26,7 +26,8 @@ type managedMembers struct {
 	saved  quorum.DesiredMembers // as in the last Out that had them
 	warnAt time.Duration         // when to log why the server still has no leader; 0: it does not wait
 	waits  string                // why, or ""
-	toldIn int64                 // the last epoch whose leader has got this follower's status
+	toldIn int64                 // the last epoch in which this follower sent its status to the leader
+	toldAt time.Duration         // when it last did so
 }
 
 func (p *Peer) initManaged(st State) {
@@ -125,14 +126,22 @@ func (m *managedMembers) quorumsNeeded() string {
 	return text
 }
 
-// tellLeader sends this follower's status to its leader, once in each epoch. A leader that a reconfig has
-// named may never have had a vote from this follower, and would wait for the follower's list for ever.
+// tellLeader sends this follower's status to its leader in each epoch. A leader that a reconfig has named may
+// never have received a vote from this follower, and would wait for the follower's list forever.
+//
+// Votes are not acknowledged, so the follower repeats this one while a membership change is pending. The leader's
+// heartbeats drive the retry. An Apache leader sends none, and does not need the status.
 func (m *managedMembers) tellLeader() {
 	p := m.p
-	if p.role != proto.Following || m.toldIn == p.epoch {
+	if p.role != proto.Following {
+		return
+	}
+	retryDue := m.Moves() && p.learn.pings.Beats && p.now >= m.toldAt+p.opt.sync()
+	if m.toldIn == p.epoch && !retryDue {
 		return
 	}
 	m.toldIn = p.epoch
+	m.toldAt = p.now
 	p.election.repeat(p.learn.leader)
 }
 

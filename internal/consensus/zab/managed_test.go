@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/consensus/liveness"
 	"paddock/internal/consensus/managed"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
@@ -201,5 +202,38 @@ func TestFollowerTellsItsLeaderItsList(t *testing.T) {
 	b.idle(time.Second)
 	if len(b.votes) != 1 || b.votes[0].To != 2 || b.votes[0].Extra.Bootstrap.Roles != "[1 2 3 4] []" {
 		t.Errorf("the follower sends %+v", b.votes)
+	}
+}
+
+func TestFollowerRepeatsItsListDuringAResize(t *testing.T) {
+	heartbeat, plainPing := beatPacket(liveness.Beat{}), packet(proto.PacketPing, 0)
+	for name, tc := range map[string]struct {
+		list *quorum.Config
+		ping Packet
+		want int // votes in two and a half times syncLimit
+	}{
+		"growing":       {voters(0, 1, 2, 3, 4), heartbeat, 3},
+		"shrinking":     {voters(0, 1, 2), heartbeat, 3},
+		"finished":      {threeMembers(0), heartbeat, 1},
+		"Apache leader": {voters(0, 1, 2, 3, 4), plainPing, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := servingLearner(t)
+			pending := tc.list.Roles() != b.p.committed.Roles()
+			desired := quorum.DesiredMembers{Self: 1, List: tc.list, Pending: pending}
+			b.p.initManaged(State{Managed: &Managed{DesiredMembers: desired}})
+			b.votes = nil
+			for end := b.now + b.p.opt.sync()*5/2; b.now < end; b.idle(100 * ms) {
+				b.hear(tc.ping)
+			}
+			if len(b.votes) != tc.want {
+				t.Errorf("the follower sent %d votes, want %d", len(b.votes), tc.want)
+			}
+			for _, v := range b.votes {
+				if v.To != 2 || v.Extra.Bootstrap.Roles != tc.list.Roles() {
+					t.Errorf("got %+v, want a vote that gives the leader the list", v)
+				}
+			}
+		})
 	}
 }
