@@ -172,6 +172,24 @@ func TestQueue(t *testing.T) {
 	}
 }
 
+func TestTotalWaitDoesNotOverflow(t *testing.T) {
+	const waiting, year = 1000, 365 * 24 * time.Hour
+	r := newRig(t, "path:/a writes=1")
+	m := r.join(1).Match()
+	m.Ticket(write("/a")).Pass(0) // takes the only token
+	tickets := make([]*Ticket, waiting)
+	for i := range tickets {
+		tickets[i] = m.Ticket(write("/a"))
+		tickets[i].Pass(0)
+	}
+	for _, ticket := range tickets {
+		ticket.Pass(year)
+	}
+	if got, want := r.Usage()[0].WaitedSeconds, waiting*year.Seconds(); got != want {
+		t.Errorf("the total wait is %v s, want %v s", got, want)
+	}
+}
+
 func TestPlaces(t *testing.T) {
 	const here = "ip:10.0.0.1"
 	r := newRig(t)

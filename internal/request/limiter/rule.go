@@ -4,7 +4,6 @@ package limiter
 
 import (
 	"sync/atomic"
-	"time"
 
 	"paddock/internal/config/limit"
 	"paddock/internal/observe/usage"
@@ -35,7 +34,7 @@ const (
 
 type counts struct {
 	passed  [measures]atomic.Int64
-	waited  atomic.Int64 // nanoseconds
+	waited  atomic.Int64 // microseconds: nanoseconds overflow in 107 days with 1,000 throttled connections
 	refused atomic.Int64 // connections
 }
 
@@ -79,7 +78,7 @@ func (r *rule) usage() usage.RuleCounts {
 		Requests:      r.counts.passed[requests].Load(),
 		Writes:        r.counts.passed[writes].Load(),
 		Bytes:         r.counts.passed[bytes].Load(),
-		WaitedSeconds: time.Duration(r.counts.waited.Load()).Seconds(),
+		WaitedSeconds: float64(r.counts.waited.Load()) / 1e6,
 		Refused:       r.counts.refused.Load(),
 	}
 	if r.Who.Scheme != limit.Path {

@@ -98,7 +98,7 @@ func (t *Ticket) Pass(now time.Duration) (wait time.Duration) {
 		s, waited := &t.shares[t.share], now-t.tried
 		t.waited += waited
 		s.waited += waited
-		s.rule.counts.waited.Add(int64(waited))
+		s.rule.counts.waited.Add(waited.Microseconds())
 	}
 	t.tried = now
 	for t.share < len(t.shares) {
