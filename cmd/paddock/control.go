@@ -139,7 +139,7 @@ func modeCommand() *cobra.Command {
 			}
 			// Status covers a closed port. Another cause, such as a certificate, needs a line.
 			if op, ok := errors.AsType[*net.OpError](err); err != nil && (!ok || op.Op != "dial") {
-				cmd.PrintErrln("paddock:", err)
+				cmd.PrintErrln("paddock:", zkserver.WithoutModes(err.Error()))
 			}
 			return srvr
 		})

@@ -57,19 +57,47 @@ func TestStatusOfServers(t *testing.T) {
 	}
 }
 
+// Health checks search both outputs for a mode, so the reason must not name one.
 func TestServerStatusGivesTheReasonOnStandardError(t *testing.T) {
 	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{})
+	e := servertest.NewEnsemble(t, "pppo", servertest.Options{Settings: steady(map[string]string{"leaderServes": "no"})})
+	awaitReason := func(id int, reason string) {
+		t.Helper()
+		pattern := regexp.MustCompile("not serving requests: .*" + reason)
+		servertest.Await(t, "the reason "+reason, func() bool {
+			return pattern.MatchString(failedServerStatus(t, e.Addr(id)))
+		})
+	}
+	e.Start(3, 4)
+	awaitReason(3, `leading server .*\(no quorum\).* Start those servers`)
+	awaitReason(4, `leading server .*\(no quorum\).* Start those servers`)
+
 	e.Start(1)
-	host, port, _ := net.SplitHostPort(e.Addr(1))
+	servertest.Await(t, "a follower", func() bool { return e.Server(1).Mode() == "follower" })
+	awaitReason(3, "it leads")
+
+	// A server with data also offers a recovery, which involves standaloneEnabled.
+	servertest.Connect(t, e.Addr(1)).Close()
+	e.Kill(3)
+	servertest.Await(t, "the loss of the quorum", func() bool { return e.Server(1).Mode() != "follower" })
+	awaitReason(1, `\(no quorum\).* Start those servers.* run "paddock status"`)
+}
+
+// failedServerStatus checks the output of "paddock server status" for a server that does not serve.
+// It returns the standard error.
+func failedServerStatus(t *testing.T, addr string) string {
+	t.Helper()
+	host, port, _ := net.SplitHostPort(addr)
 	file := filepath.Join(t.TempDir(), "zoo.cfg")
 	must(t, os.WriteFile(file, []byte("dataDir=.\nclientPortAddress="+host+"\nclientPort="+port), 0o600))
 	var stderr strings.Builder
 	cmd := paddock("server", "status", file)
 	cmd.Stderr = &stderr
 	stdout, _ := cmd.Output()
-	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "not serving requests: ") ||
+	namesMode := regexp.MustCompile("leader|follower|standalone|observer").MatchString(string(stdout) + stderr.String())
+	if cmd.ProcessState.ExitCode() != 1 || namesMode ||
 		!strings.HasSuffix(string(stdout), "SSL: false.\nError contacting service. It is probably not running.\n") {
-		t.Errorf("%v, stdout %q, stderr %q", cmd.ProcessState, stdout, &stderr)
+		t.Fatalf("%v, stdout %q, stderr %q", cmd.ProcessState, stdout, &stderr)
 	}
+	return stderr.String()
 }
