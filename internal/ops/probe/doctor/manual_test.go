@@ -38,7 +38,7 @@ func fragments(t *testing.T, page, file string, want int) (all []string) {
 // TestTimedExamples of package manual runs the steps of docs/security/security.md, which end with the doctor.
 // The pages behind it show only parts of files. This test starts servers with them.
 func TestSecuredAsTheManualSays(t *testing.T) {
-	tlsKeys, saslKeys := fragments(t, "docs/security/tls.md", "zoo.cfg", 2), fragments(t, "docs/security/sasl.md", "zoo.cfg", 2)
+	tlsKeys, saslKeys := fragments(t, "docs/security/tls.md", "zoo.cfg", 3), fragments(t, "docs/security/sasl.md", "zoo.cfg", 2)
 	users, members := fragments(t, "docs/security/sasl.md", "a JAAS file", 1)[0], fragments(t, "docs/security/quorum-security.md", "a JAAS file", 1)[0]
 	service := fragments(t, "docs/security/kerberos.md", "a JAAS file", 1)[0]
 	between := "sslQuorum=true\n"
@@ -47,7 +47,8 @@ func TestSecuredAsTheManualSays(t *testing.T) {
 	}
 	for name, row := range map[string]struct{ roles, keys, jaas string }{
 		"TLS":              {"", tlsKeys[0], ""},
-		"identity in SAN":  {"", tlsKeys[0] + tlsKeys[1], ""},
+		"one-way TLS":      {"", tlsKeys[0] + tlsKeys[1], ""},
+		"identity in SAN":  {"", tlsKeys[0] + tlsKeys[2], ""},
 		"users in zoo.cfg": {"", saslKeys[0], ""},
 		"users in JAAS":    {"", saslKeys[1], users},
 		"Kerberos":         {"", saslKeys[1], service},
