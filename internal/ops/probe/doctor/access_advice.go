@@ -35,7 +35,11 @@ func (e *exam) accessAdvice(s *server, path string) string {
 		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", shellQuote(path), uid)
 	case userdir.Owner(path).UID == uid && (user.CannotRead(path) || user.CannotWrite(path)): // only the mode is wrong
 	case e.isServerOnly(s, path):
-		return fmt.Sprintf("As root, run: chown -hR %d %s", uid, shellQuote(path))
+		command := fmt.Sprintf("chown -hR %d %s", uid, shellQuote(path))
+		if owner := userdir.Owner(path).UID; owner != 0 && owner != uid { // it may be a second server's directory
+			return fmt.Sprintf("If no other program keeps files in %s, then as root, run: %s", path, command)
+		}
+		return "As root, run: " + command
 	case info.Mode().IsRegular(): // other programs may depend on its owner
 		return fmt.Sprintf("As root, install the acl package and run: setfacl -P -m u:%d:r %s", uid, shellQuote(path))
 	}

@@ -25,9 +25,9 @@ func (e *exam) checkDecision(s *server) (refuses bool) {
 	d := datadir.Decide(facts, c.Start())
 	switch d.Action {
 	case datadir.Refuse:
-		e.find(failure, "logs", s, "%s", d.Problem).advise(adviceMounts + " " + remedy(d))
+		e.find(failure, "logs", s, "%s", d.Problem).advise(s.unlessRenamed(adviceMounts + " " + remedy(d)))
 	case datadir.Wait:
-		e.find(note, "logs", s, "%s", d.Problem).advise(remedy(d))
+		e.find(note, "logs", s, "%s", d.Problem).advise(s.unlessRenamed(remedy(d)))
 	}
 	return d.Action == datadir.Refuse
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +21,10 @@ import (
 
 const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next start."
 
+const adviceRenamed = "If a data directory or its version-2 was renamed, move it back or configure its new path, " +
+	"on every affected server, before you stop any. A server does not repair a rename: " +
+	"it exits when it needs a new log file, and can restart empty. The rest applies only if nothing was renamed. "
+
 // stored is what a server's files say. A field is zero if it is unknown.
 type stored struct {
 	snapshotSize  int64 // bytes of the newest
@@ -28,19 +33,33 @@ type stored struct {
 	history       *history
 }
 
+// unlessRenamed puts adviceRenamed before advice if a running server's version-2 directory is missing.
+func (s *server) unlessRenamed(advice string) string {
+	if s.up && (isMissing(datadir.Files(s.cfg.DataDir)) || isMissing(datadir.Files(s.cfg.DataLogDir))) {
+		return adviceRenamed + advice
+	}
+	return advice
+}
+
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
-		return "First check with paddock status that the other voters have a leader and are ready without this one. " +
+		return s.unlessRenamed("First check with paddock status that the other voters have a leader " +
+			"and are ready without this one. " +
 			"Once they are ready, stop this server, move its version-2 directories away " +
 			"and start it again to resync from the leader. " +
 			"Until then, leave its files alone, and start the voters whose files are intact. " +
 			"If those are too few for a quorum, copy all data directories, " +
-			"and see docs/operate/recover.md#rebuild-the-cluster-from-one-server."
+			"and see docs/operate/recover.md#rebuild-the-cluster-from-one-server.")
 	}
-	return "If the server is still running, do not stop it: unless repair.enabled=false, it restores deleted " +
-		"files by itself, and paddock admin snapshot replaces corrupt ones. " +
-		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help."
+	return s.unlessRenamed("If the server is still running, do not stop it: unless repair.enabled=false, " +
+		"it restores deleted files by itself, and paddock admin snapshot replaces corrupt ones. " +
+		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help.")
 }
 
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
@@ -55,7 +74,7 @@ func (e *exam) checkFiles(s *server) {
 	src, err := storage.OpenDirs(vfs.Counted(e.ctx, e.fs, e.Progress.Add), c.DataDir, c.DataLogDir)
 	if err != nil {
 		if !refuses {
-			e.find(failure, "logs", s, "%s", plain(err)).advise(adviceMounts)
+			e.find(failure, "logs", s, "%s", plain(err)).advise(s.unlessRenamed(adviceMounts))
 		}
 		return
 	}
@@ -75,7 +94,8 @@ func (e *exam) checkFiles(s *server) {
 	case !filepath.IsAbs(c.DataDir):
 		e.unchecked(s, "dataDir is relative, and has no data here: change to the server's working directory", "logs")
 	case s.Mode == "":
-		e.unchecked(s, c.DataDir+" has no data: unless the server is new, check its mount", "logs")
+		e.unchecked(s, c.DataDir+" has no data: unless the server is new, check its mount, "+
+			"and move back a renamed directory before you start it", "logs")
 	default:
 		e.find(failure, "logs", s, "the server runs, but %s has no snapshot and no log", c.DataDir).advise(s.repairAdvice())
 	}

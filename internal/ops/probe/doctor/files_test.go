@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -142,6 +143,63 @@ func TestLostLogs(t *testing.T) {
 		s.DataDir = "elsewhere"
 		has(t, newClinic(t, "disk").finds(s.ConfigFile()), `not checked .*\[logs\] .* dataDir is relative`)
 	})
+}
+
+// Stopping a server whose directory was renamed can restart it empty, so no other advice may come first.
+func TestRenamedDirectory(t *testing.T) {
+	for _, tt := range []struct {
+		name, renamed        string
+		member, separateLogs bool
+	}{
+		{name: "version-2", renamed: "data/version-2"},
+		{name: "dataDir", renamed: "data"},
+		{name: "only the snapshots", renamed: "data/version-2", separateLogs: true},
+		{name: "only the logs", renamed: "logs/version-2", separateLogs: true},
+		{name: "dataLogDir", renamed: "logs", separateLogs: true},
+		{name: "version-2 of a member", renamed: "data/version-2", member: true},
+		{name: "dataDir of a member", renamed: "data", member: true},
+		{name: "only the snapshots of a member", renamed: "data/version-2", member: true, separateLogs: true},
+		{name: "only the logs of a member", renamed: "logs/version-2", member: true, separateLogs: true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			if runtime.GOOS == "windows" {
+				t.Skip("Windows cannot rename a directory with open files")
+			}
+			testnet.Bubble(t, func(t *testing.T) {
+				opt := options()
+				opt.LosesFiles = true
+				s := servertest.New(t, opt)
+				if tt.member {
+					e := servertest.NewEnsemble(t, "ppp", opt)
+					e.Start(2, 3)
+					s = e.Server(1)
+				}
+				dir := t.TempDir()
+				s.DataDir = dir + "/data"
+				must(t, os.Mkdir(s.DataDir, 0o755))
+				write(t, s.DataDir+"/myid", "1")
+				if tt.separateLogs {
+					s.Settings["dataLogDir"] = dir + "/logs"
+				}
+				must(t, s.Start())
+				create(t, connect(t, s.Addr()), 2, "/n", 1, 0)
+				file := s.ConfigFile()
+
+				must(t, os.Rename(dir+"/"+tt.renamed, dir+"/renamed"))
+				report, err := newClinic(t).run(t.Context(), file)
+				must(t, os.Rename(dir+"/renamed", dir+"/"+tt.renamed))
+				must(t, err)
+				if len(report.Findings) == 0 {
+					t.Fatal("the doctor found nothing")
+				}
+				for _, f := range report.Findings {
+					if !strings.HasPrefix(f.Advice, adviceRenamed) {
+						t.Errorf("unsafe advice for %q: %s", f.Problem, f.Advice)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestEpochFiles(t *testing.T) {
