@@ -16,6 +16,10 @@ import (
 func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.Duration) {
 	r := s.Recovered
 	log.Info("data loaded", "dataDir", cfg.DataDir, "dataLogDir", cfg.DataLogDir, "zxid", r.LastZxid, "transactions", r.Txns, "took", r.Took.Round(time.Microsecond))
+	if cfg.IPv4Only {
+		log.Info("wildcard listeners accept only IPv4 because of -Djava.net.preferIPv4Stack=true; "+
+			"remove that flag to accept IPv6", "origin", cfg.Given[config.PreferIPv4Key].Origin.String())
+	}
 	secure := s.SecureClientAddr()
 	if secure != nil {
 		log.Info("listening for TLS", "address", secure)

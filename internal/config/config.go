@@ -33,6 +33,9 @@ type Config struct {
 	DatadirAutocreate bool   // datadir.autocreate: create a missing directory rather than refuse to start
 	DBAutocreate      bool   // db.autocreate: an empty directory is a new database
 
+	// IPv4Only restricts all ports that listen on 0.0.0.0 or without a host to IPv4 (java.net.preferIPv4Stack).
+	IPv4Only bool
+
 	// Client port.
 	ClientAddr         string        // host:port to listen on; ":2181" is every interface; "" is none
 	ClientPort         int           // 0 when ClientAddr is ""; also 0 for a free port asked for by a flag

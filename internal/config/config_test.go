@@ -229,6 +229,7 @@ func TestEveryKeyIsHandled(t *testing.T) {
 				return strings.Contains(w, key+" (") || strings.Contains(w, ": "+key)
 			})
 			switch {
+			case key == PreferIPv4Key: // TestPreferIPv4Values checks its effect
 			case key == "members.managed": // it ends the warnings of a standalone server
 			case key == "initLimit" || key == "syncLimit": // every sample has them, so they get no warning
 			case r.fate != honoured && r.off != line && !warned:
@@ -473,7 +474,7 @@ func TestPrecedence(t *testing.T) {
 
 func TestJVMFlags(t *testing.T) {
 	c, dir, err := load(t, "clientPort=2181\n", env(
-		"SERVER_JVMFLAGS", `-Xmx1000m  -XX:+UseG1GC -Dzookeeper.tickTime=5 -Dfsync.warningthresholdms=50 -Djava.net.preferIPv4Stack=true`,
+		"SERVER_JVMFLAGS", `-Xmx1000m  -XX:+UseG1GC -Dzookeeper.tickTime=5 -Dfsync.warningthresholdms=50 -Djava.awt.headless=true`,
 		"JVMFLAGS", `-cp "/a b" -Dzookeeper.4lw.commands.whitelist="ruok, stat" -DsnapCount=3 -Dzookeeper.snapcount=3 -Dzookeeper.client.secure=true -Xmx1000m -Dzookeeper.fsync.warningthresholdms=60`,
 		"ZOO_DATADIR_AUTOCREATE_DISABLE", "1"))
 	if err != nil {
@@ -488,13 +489,13 @@ func TestJVMFlags(t *testing.T) {
 		"JVMFLAGS: -DsnapCount has no effect; write -Dzookeeper.snapCount",
 		"JVMFLAGS: -Dzookeeper.snapcount is not a known key and has no effect; did you mean snapCount?",
 		"JVMFLAGS: -Dzookeeper.client.secure is for clients",
-		"ignored JVM flags: -XX:+UseG1GC -cp -Djava.net.preferIPv4Stack",
+		"ignored JVM flags: -XX:+UseG1GC -cp -Djava.awt.headless",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)
 		}
 	}
-	if c.Properties["java.net.preferIPv4Stack"] != "true" {
+	if c.Properties["java.awt.headless"] != "true" {
 		t.Errorf("properties %v", c.Properties)
 	}
 	_, _, err = load(t, "", env("JVMFLAGS", "-Dzookeeper.snapCount=many"))

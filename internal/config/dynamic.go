@@ -41,6 +41,7 @@ type Dynamic struct {
 	secure *quorum.HostPort // likewise, for TLS
 
 	everywhere bool // the server listens on every address, regardless of its line
+	ipv4Only   bool // see Config.IPv4Only
 
 	members    *quorum.Config // as the files have them
 	unwritable error          // why the files cannot be written, or nil
@@ -48,7 +49,7 @@ type Dynamic struct {
 
 // NewDynamic returns the Dynamic of a server that was started with c.
 func NewDynamic(c *Config, files vfs.FS) *Dynamic {
-	d := &Dynamic{fs: files, sid: c.Ensemble.ServerID, committed: c.Ensemble.Members.Version}
+	d := &Dynamic{fs: files, sid: c.Ensemble.ServerID, committed: c.Ensemble.Members.Version, ipv4Only: c.IPv4Only}
 	d.seen, d.members = d.committed, c.Ensemble.Members
 	self, _ := d.members.Member(d.sid)
 	d.client, d.secure, d.everywhere = self.Client, self.Secure, c.Ensemble.ListenOnAllIPs
@@ -196,10 +197,10 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 	}
 	data = pointTo(abs, data, replaced)
 	if keepsPorts && d.client != nil {
-		data = restoreClientAddr(data, "clientPort", *d.client)
+		data = d.restoreClientAddr(data, "clientPort", *d.client)
 	}
 	if keepsPorts && d.secure != nil {
-		data = restoreClientAddr(data, "secureClientPort", *d.secure)
+		data = d.restoreClientAddr(data, "secureClientPort", *d.secure)
 	}
 	// This preserves the effect of 0.0.0.0 in the server's own line, which now has a host name.
 	if d.everywhere && !hasKey(data, "quorumListenOnAllIPs") {
@@ -220,12 +221,12 @@ func hasKey(data []byte, key string) bool {
 }
 
 // restoreClientAddr moves the client address back into the main file when the server's line no longer has one.
-func restoreClientAddr(data []byte, key string, client quorum.HostPort) []byte {
+func (d *Dynamic) restoreClientAddr(data []byte, key string, client quorum.HostPort) []byte {
 	if hasKey(data, key) {
 		return data
 	}
 	data = fmt.Appendf(data, "%s=%d\n", key, client.Port)
-	if ListenHost(client) == "" {
+	if ListenHost(client, d.ipv4Only) == "" {
 		return data
 	}
 	return append(data, key+"Address="+escapeValue(client.Host)+"\n"...)

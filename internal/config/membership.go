@@ -297,6 +297,7 @@ func (l *loader) checkSelf() {
 	if desired := c.Ensemble.DesiredMembers; !ok && desired != nil {
 		self, ok = desired.OwnLine()
 	}
+	l.resolveIPv4Only(self)
 	peerType, typed := l.given("peerType")
 	c.Ensemble.MeantToObserve = strings.EqualFold(peerType, "observer")
 	c.Ensemble.Observer = c.Ensemble.MeantToObserve && len(c.Ensemble.Members.Members) > 0
@@ -323,7 +324,7 @@ func (l *loader) checkSelf() {
 	if l.chosen["clientPort"].rank == rankFlag {
 		return
 	}
-	host := ListenHost(*self.Client)
+	host := c.ownListenHost(*self.Client, c.ClientPortAddress)
 	l.ownLine = fmt.Sprintf("server.%d", self.ID)
 	c.ClientPort, c.ClientPortAddress = self.Client.Port, host
 	c.ClientAddr = net.JoinHostPort(host, strconv.Itoa(self.Client.Port))
@@ -347,19 +348,12 @@ func (l *loader) checkObserversID(lines []setting) {
 	}
 }
 
-// ListenHost returns the host of a client address, or "" for every interface.
-func ListenHost(addr quorum.HostPort) string {
-	if a, err := netip.ParseAddr(addr.Host); err == nil && a.IsUnspecified() {
-		return ""
-	}
-	return addr.Host
-}
-
 // sameClient reports whether a configured client address matches line. A port without a host matches any host.
 func sameClient(host string, port int, line quorum.HostPort) bool {
 	if port != line.Port {
 		return false
 	}
+	host = strings.Trim(host, "[]")
 	own, err := netip.ParseAddr(host)
 	if host == "" || err == nil && own.IsUnspecified() {
 		return true

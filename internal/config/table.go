@@ -109,6 +109,12 @@ func standaloneTable() []section {
 				doc: "Port for clients. If it is absent or 0 in a file, the server opens none. On the command line, 0 picks a free port."},
 			{key: "clientPortAddress", kind: text, spell: fileOnly, bind: func(c *Config) any { return &c.ClientPortAddress },
 				doc: "Host name or address to listen on. Default: every interface. An empty value means loopback."},
+			{key: PreferIPv4Key, kind: text, spell: bare, def: "false",
+				doc: "With `true`, the client, quorum, election, admin and metrics ports accept only IPv4 if they " +
+					"listen on every interface. Any other value means `false`. An explicit IPv6 address, including " +
+					"`[::]`, takes precedence. With `reconfig`, put it in the server line, as in `;[::]:2181`. " +
+					"The flag is ignored if this server's own `server.N` host is an IPv6 address, " +
+					"and does not affect outgoing connections."},
 			{key: "clientPortListenBacklog", kind: number, spell: fileOnly, def: "-1", lo: -1, bind: func(c *Config) any { return &c.ListenBacklog },
 				doc: "Backlog of the listening socket; -1 is the system's."},
 			{key: "maxClientCnxns", live: true, kind: number, spell: fileOnly, def: "60", lo: any32, floor: true, bind: func(c *Config) any { return &c.MaxClientCnxns },

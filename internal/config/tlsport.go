@@ -115,7 +115,7 @@ func (l *loader) ownSecurePort(self quorum.Member) {
 		l.refuseGiven("secureClientPort", fmt.Sprintf("the TLS address %s differs from that of server.%d, %s",
 			s.Addr, self.ID, self.Secure))
 	default:
-		s.Host, s.Port = ListenHost(*self.Secure), self.Secure.Port
+		s.Host, s.Port = l.cfg.ownListenHost(*self.Secure, s.Host), self.Secure.Port
 		s.Addr = net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	}
 }

@@ -105,7 +105,11 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 
 // peerPorts returns the settings of the election and quorum ports.
 func (s *Server) peerPorts(security *credentials.Members) peernet.Options {
-	ports := peernet.Options{ListenOnAllIPs: s.cfg.Ensemble.ListenOnAllIPs, KeepAlive: s.cfg.Ensemble.TCPKeepAlive}
+	ports := peernet.Options{
+		ListenOnAllIPs: s.cfg.Ensemble.ListenOnAllIPs,
+		IPv4Only:       s.cfg.IPv4Only,
+		KeepAlive:      s.cfg.Ensemble.TCPKeepAlive,
+	}
 	if s.net != nil {
 		ports.Listen, ports.Dial = s.net.Listen, s.net.Dial
 	}

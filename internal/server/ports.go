@@ -117,7 +117,7 @@ func (s *Server) openPort(addr string) (net.Listener, error) {
 	if s.net != nil {
 		return s.net.ListenForClients(addr)
 	}
-	return conn.Listen(addr, s.cfg.ListenBacklog)
+	return conn.Listen(sock.ListenNetwork(addr, s.cfg.IPv4Only), addr, s.cfg.ListenBacklog)
 }
 
 // serveClients begins to accept connections.
@@ -198,7 +198,7 @@ func (s *Server) movePort(port *clientPort, to *quorum.HostPort) bool {
 		return true
 	}
 	from := port.Addr()
-	addr := net.JoinHostPort(config.ListenHost(*to), strconv.Itoa(to.Port))
+	addr := net.JoinHostPort(config.ListenHost(*to, s.cfg.IPv4Only), strconv.Itoa(to.Port))
 	now, _ := from.(*net.TCPAddr)
 	want, err := net.ResolveTCPAddr("tcp", addr)
 	if err == nil && now != nil && now.Port == want.Port && (now.IP.Equal(want.IP) || now.IP.IsUnspecified() && want.IP == nil) {

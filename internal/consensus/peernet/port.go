@@ -31,6 +31,7 @@ import (
 type Options struct {
 	Logger         *slog.Logger
 	ListenOnAllIPs bool // listen on every address of the machine, not only on the configured ones
+	IPv4Only       bool // see sock.ListenNetwork
 	KeepAlive      bool
 	TLS            TLS
 	SASL           SASL
@@ -50,6 +51,12 @@ type Options struct {
 	// Wrap, if not nil, wraps every new connection before its first byte, under the
 	// deadline of the handshake.
 	Wrap func(c net.Conn, dialed bool) (net.Conn, error)
+}
+
+// NeedsIPv6Wildcard reports whether IPv4Only would make this server unreachable at one of its own addresses.
+// That happens when a reconfig moves a running server to an IPv6 address.
+func (o *Options) NeedsIPv6Wildcard(own []quorum.Addr) bool {
+	return o.IPv4Only && slices.ContainsFunc(own, func(a quorum.Addr) bool { return sock.IsIPv6(a.Host) })
 }
 
 // port accepts connections and takes them through their handshake.
@@ -72,9 +79,13 @@ type port struct {
 
 // listenAddrs returns the distinct addresses to listen on.
 func (p *port) listenAddrs(own []quorum.Addr, port func(quorum.Addr) int) (addrs []string) {
+	wildcard := ""
+	if p.shared.NeedsIPv6Wildcard(own) {
+		wildcard = "::"
+	}
 	for _, a := range own {
 		if p.shared.ListenOnAllIPs {
-			a.Host = ""
+			a.Host = wildcard
 		}
 		if addr := hostPort(a.Host, port(a)); !slices.Contains(addrs, addr) {
 			addrs = append(addrs, addr)
@@ -120,7 +131,7 @@ func (o *Options) listen(addr string) (net.Listener, error) {
 		return o.Listen(addr)
 	}
 	config := net.ListenConfig{KeepAlive: -1}
-	return config.Listen(context.Background(), "tcp", addr)
+	return config.Listen(context.Background(), sock.ListenNetwork(addr, o.IPv4Only), addr)
 }
 
 // greeter serves an accepted connection, beginning with handshake. arrival numbers

@@ -16,12 +16,12 @@ const maxUnsent = 64 << 10
 
 // Listen opens a client port. A backlog above 0 is how many connections may
 // wait to be accepted; otherwise the system's limit holds.
-func Listen(addr string, backlog int) (net.Listener, error) {
+func Listen(network, addr string, backlog int) (net.Listener, error) {
 	// No keepalive by default: sessions time out by themselves, and setting it
 	// up costs more system calls than a short session has frames.
 	lc := net.ListenConfig{KeepAlive: -1}
 	lc.SetMultipathTCP(false) // its listeners do not reliably pass TCP options on
-	ln, err := lc.Listen(context.Background(), "tcp", addr)
+	ln, err := lc.Listen(context.Background(), network, addr)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func TestPortableTransport(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ln, err := Listen("127.0.0.1:0", 0)
+	ln, err := Listen("tcp", "127.0.0.1:0", 0)
 	must(err)
 	defer ln.Close()
 	end := func(nc net.Conn, err error) *portable {

@@ -13,7 +13,7 @@ import (
 
 // tcpPair returns both ends of a connection to a client port.
 func tcpPair(t *testing.T) (server *net.TCPConn, peer net.Conn) {
-	ln, err := Listen("127.0.0.1:0", 0)
+	ln, err := Listen("tcp", "127.0.0.1:0", 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func startOn(listen httpport.ListenFunc, cfg *config.Config, source *admin.Admin
 		return e
 	}
 	e.options = httpport.Options{Handler: e.handler(), Logger: log, Timeout: timeout, MaxHeaderBytes: 64 << 10,
-		AllowedHosts: cfg.Admin.AllowedHosts, Listen: listen}
+		AllowedHosts: cfg.Admin.AllowedHosts, Listen: listen, IPv4Only: cfg.IPv4Only}
 	plain, secure := cfg.MetricsAddrs()
 	var plainErr, secureErr error
 	if plain != "" {

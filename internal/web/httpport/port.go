@@ -31,10 +31,11 @@ type ListenFunc func(addr string) (net.Listener, error)
 
 // Options describe a port.
 type Options struct {
-	Addr    string
-	Handler http.Handler
-	Logger  *slog.Logger
-	Listen  ListenFunc // nil means TCP
+	Addr     string
+	Handler  http.Handler
+	Logger   *slog.Logger
+	Listen   ListenFunc // nil means TCP
+	IPv4Only bool       // see sock.ListenNetwork
 
 	Secure         func(net.Listener) net.Listener // adds TLS; may be nil. Its connections need a method NetConn.
 	Timeout        time.Duration                   // of a request, a response and a pause between requests; 0 is none
@@ -64,7 +65,8 @@ func Open(opt Options) (*Port, error) {
 		if err := sock.CheckNotServed(opt.Addr); err != nil {
 			return nil, err
 		}
-		opt.Listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+		network := sock.ListenNetwork(opt.Addr, opt.IPv4Only)
+		opt.Listen = func(addr string) (net.Listener, error) { return net.Listen(network, addr) }
 	}
 	ln, err := opt.Listen(opt.Addr)
 	if err != nil {
