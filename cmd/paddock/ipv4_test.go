@@ -3,7 +3,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -113,10 +112,7 @@ func TestPreferIPv4StackAfterAReconfig(t *testing.T) {
 	must(t, reconfigure("127.0.0.1", "0.0.0.0"))
 	awaitFamilies(t, "client", s.Port(), false)
 
-	// The leader steps down to reopen its quorum port, which can drop the response.
-	if err := reconfigure("[::1]", "0.0.0.0"); !errors.Is(err, zk.ErrConnectionLoss) {
-		must(t, err)
-	}
+	must(t, reconfigure("[::1]", "0.0.0.0"))
 	awaitFamilies(t, "election", ports["election"], true)
 	awaitFamilies(t, "quorum", ports["quorum"], true)
 }

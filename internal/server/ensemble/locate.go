@@ -24,9 +24,7 @@ func (n *node) locate(ask zab.Locate) {
 	n.helpers.Go(func() {
 		ctx, cancel := context.WithTimeout(n.stop, locateWithin)
 		defer cancel()
-		ports := &n.opt.Ballots
-		same := !ports.NeedsIPv6Wildcard(ask.Now) && samePlaces(ctx, ask.Was, ask.Now, ports.ListenOnAllIPs)
-		n.events.put(zab.Located{Zxid: ask.Zxid, Same: same})
+		n.events.put(zab.Located{Zxid: ask.Zxid, Same: samePlaces(ctx, ask.Was, ask.Now, n.opt.Ballots.ListenOnAllIPs)})
 	})
 }
 

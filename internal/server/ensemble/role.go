@@ -228,7 +228,8 @@ func (r *role) adopt(before, committed, seen *quorum.Config) {
 	}
 	was, _ := before.Member(r.opt.Sid)
 	is, ok := committed.Member(r.opt.Sid)
-	if ok && r.listener.port == masterPort && !slices.Equal(was.Addrs, is.Addrs) {
+	moved := ok && !slices.Equal(was.Addrs, is.Addrs)
+	if moved && (r.listener.port == masterPort || r.opt.Links.NeedsIPv6Wildcard(is.Addrs)) {
 		r.listener.reopen()
 	}
 	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {
