@@ -68,6 +68,9 @@ func setAside(from *past.Files, dataDir, logDir string) error {
 				return err
 			}
 		}
+		if err := disk.SyncDir(filepath.Join(group[0], versionDir)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/dirtest"
+	"paddock/proto"
 )
 
 func TestRestoreSurvivesPowerFailure(t *testing.T) {
@@ -24,6 +26,24 @@ func TestRestoreSurvivesPowerFailure(t *testing.T) {
 			tracked.CheckSynced(dirlock.Name, "tmp-restore") // neither holds data
 		})
 	}
+}
+
+// If a log of the earlier restore came back, the server would replay it onto the new tree, or refuse to start.
+func TestSecondRestoreSyncsTheRemovalOfLogs(t *testing.T) {
+	from, dataDir, logDir := &past.Files{DataDir: early(t)}, t.TempDir(), t.TempDir()
+	_, err := RestoreDir(t.Context(), from, past.Moment{}, dataDir, logDir, RestoreOptions{})
+	must(t, err)
+	store, err := storage.Open(storage.Options{DataDir: dataDir, LogDir: logDir})
+	must(t, err)
+	var b storage.Batch
+	b.Add(&proto.Txn{Session: 1, Zxid: 0x22, Type: proto.OpCreateSession, Body: &proto.CreateSessionTxn{TimeOut: 4000}})
+	must(t, store.Log().AppendSync(&b))
+	must(t, store.Close())
+
+	tracked := dirtest.Install(t, &disk, logDir)
+	_, err = RestoreDir(t.Context(), from, past.AtZxid(0x1d), dataDir, logDir, RestoreOptions{})
+	must(t, err)
+	tracked.CheckSynced()
 }
 
 // A file system may reorder unsynced renames. That could leave a gap between the logs, or a manifest without its files.
