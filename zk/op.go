@@ -58,8 +58,9 @@ func SetOp(path string, data []byte, version int32) Op {
 	return Op{code: proto.OpSetData, path: path, data: data, version: version}
 }
 
-// CheckOp returns an Op that fails unless the znode exists with the given
-// version.
+// CheckOp returns an Op that fails with [ErrNoNode] if the znode is missing, or
+// with [ErrBadVersion] if its version differs. [AnyVersion] checks only that it
+// exists. The Op is valid only in [Client.Multi] and [Client.AsyncMulti].
 func CheckOp(path string, version int32) Op {
 	return Op{code: proto.OpCheck, path: path, version: version}
 }

@@ -54,7 +54,9 @@ func (w *watches) table(m Mode) map[string][]*Watcher {
 	return w.persistent
 }
 
-// AddWatch sets a persistent watch. The znode need not exist.
+// AddWatch sets a persistent watch, and blocks until the server confirms it.
+// The znode need not exist. After AddWatch returns, ctx has no effect; call
+// [Watcher.Close] to remove the watch.
 func (c *Client) AddWatch(ctx context.Context, path string, mode Mode) (*Watcher, error) {
 	abs, err := c.abs(proto.OpAddWatch, path)
 	if err != nil {

@@ -112,9 +112,9 @@ func standaloneTable() []section {
 			{key: PreferIPv4Key, kind: text, spell: bare, def: "false",
 				doc: "With `true`, the client, quorum, election, admin and metrics ports accept only IPv4 if they " +
 					"listen on every interface. Any other value means `false`. An explicit IPv6 address, including " +
-					"`[::]`, takes precedence. With `reconfig`, put it in the server line, as in `;[::]:2181`. " +
-					"The flag is ignored if this server's own `server.N` host is an IPv6 address, " +
-					"and does not affect outgoing connections."},
+					"`[::]`, takes precedence. With `reconfig`, put that address in the server line, " +
+					"as in `;[::]:2181`. The flag is ignored if this server's own `server.N` host is " +
+					"an IPv6 address, and does not affect outgoing connections."},
 			{key: "clientPortListenBacklog", kind: number, spell: fileOnly, def: "-1", lo: -1, bind: func(c *Config) any { return &c.ListenBacklog },
 				doc: "Backlog of the listening socket; -1 is the system's."},
 			{key: "maxClientCnxns", live: true, kind: number, spell: fileOnly, def: "60", lo: any32, floor: true, bind: func(c *Config) any { return &c.MaxClientCnxns },

@@ -129,8 +129,8 @@ func (m *managedMembers) quorumsNeeded() string {
 // tellLeader sends this follower's status to its leader in each epoch. A leader that a reconfig has named may
 // never have received a vote from this follower, and would wait for the follower's list forever.
 //
-// Votes are not acknowledged, so the follower repeats this one while a membership change is pending. The leader's
-// heartbeats drive the retry. An Apache leader sends none, and does not need the status.
+// The status travels in a vote, which is not acknowledged, so the follower resends it while a membership change is
+// pending. The leader's heartbeats drive the retry. An Apache leader sends none, and does not need the status.
 func (m *managedMembers) tellLeader() {
 	p := m.p
 	if p.role != proto.Following {

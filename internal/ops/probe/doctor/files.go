@@ -23,7 +23,7 @@ const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next
 
 const adviceRenamed = "If a data directory or its version-2 was renamed, move it back or configure its new path, " +
 	"on every affected server, before you stop any. A server does not repair a rename: " +
-	"it exits when it needs a new log file, and can restart empty. The rest applies only if nothing was renamed. "
+	"it exits when it needs a new log file, and can restart empty. If nothing was renamed: "
 
 // stored is what a server's files say. A field is zero if it is unknown.
 type stored struct {

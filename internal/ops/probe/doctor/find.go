@@ -78,7 +78,8 @@ func (e *exam) addFile(file string) {
 		case strings.Contains(p.Reason, fs.ErrPermission.Error()):
 			e.reportDenied(s, "config", within(file, p.Error()), p.File)
 		case filepath.Base(p.File) == "myid" && isMissing(filepath.Dir(p.File)):
-			e.find(failure, "myid", s, "%v", p).advise(adviceRenamed + adviceMyID)
+			e.find(failure, "myid", s, "%v", p).
+				advise(adviceRenamed + "For a new server, create dataDir. " + adviceMyID)
 		case filepath.Base(p.File) == "myid":
 			e.find(failure, "myid", s, "%v", p).advise(adviceMyID)
 		default:
