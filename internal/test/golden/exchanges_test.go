@@ -49,6 +49,10 @@ func TestExchanges(t *testing.T) {
 			body: join(step(opDelete, str("/none"), i32(-1)), multiEnd), want: multiEnd},
 		{name: "multiRead of a write and a read", op: opMultiRead, err: errMarshalling,
 			body: join(step(opDelete, str("/none"), i32(-1)), step(opGetData, read("/", 0)), multiEnd), want: []byte{}},
+		{name: "multiRead without READ", op: opMultiRead,
+			before: [][]byte{join(str("/r"), str("secret"), acl(entry(30, str("world"), str("anyone"))), i32(0))},
+			body:   join(step(opGetData, read("/r", 0)), step(opGetChildren, read("/r", 0)), multiEnd),
+			want:   join(failed(errNoAuth), failed(errNoAuth), multiEnd)},
 
 		{name: "null ACL scheme", op: opCreate, zxids: 1, err: errInvalidACL,
 			body: join(str("/a1"), null, acl(entry(1, str("world"), str("anyone")), entry(31, null, str("x"))), i32(0))},
@@ -91,6 +95,7 @@ func TestExchanges(t *testing.T) {
 
 const (
 	opDelete       = 2
+	opGetChildren  = 8
 	opMultiRead    = 22
 	opSetWatches   = 101
 	opSetWatches2  = 105
