@@ -140,21 +140,27 @@ func TestBatchRetainsLittle(t *testing.T) {
 	})
 }
 
-// Watches beyond those of the first view miss no change, and their events follow the reply.
+// Watches beyond those of the first view miss no change, and their events follow the reply. Both the watch and
+// its event need READ.
 func TestBatchLateWatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := keeperRig(t)
 		w, other := r.connect(), r.connect()
 		w.discover()
 		other.ask(proto.OpMulti, steps{mk("/set", 0), mk("/deleted", 0), mk("/parent", 0), mk("/same", 0)})
+		other.succeed(all(mk("/revoked", 0), mk("/unreadable", 0)))
+		other.succeed(allow("/unreadable", proto.PermAll&^proto.PermRead, -1))
 		watch := func(op proto.OpCode, path string) step { return step{op, get(path, true).rec} }
 		members := append(slices.Repeat(steps{get("/zookeeper", true)}, 10_000), get("/set", true), get("/deleted", true),
 			watch(proto.OpExists, "/created"), watch(proto.OpGetChildren, "/parent"), get("/same", true), get("/none", true))
+		members = append(members, get("/revoked", true), get("/unreadable", true))
 		w.reader = r.p.NewReader(&yieldHook{do: func() {
 			if w.c.out.Idle() { // the batch has not begun
 				return
 			}
 			other.ask(proto.OpMulti, steps{set("/set", "", -1), rm("/deleted", -1), mk("/created", 0), mk("/parent/child", 0)})
+			other.succeed(allow("/revoked", proto.PermAll&^proto.PermRead, -1))
+			other.succeed(set("/revoked", "", -1))
 		}})
 		xid := w.send(proto.OpMultiRead, members)
 		w.Flush()
