@@ -59,4 +59,11 @@ func TestTreeThatFailedToLoadAllowsNothing(t *testing.T) {
 	if _, err := r.Check(c, ChangeAll); err == nil || r.Shows(c, false)("/a") {
 		t.Error("allowed")
 	}
+	if _, err := r.Check(c, Root); err == nil {
+		t.Error("a missing root counts as an open one")
+	}
+	// The tree can also become empty after Check has read the root's ACL.
+	if lists := r.inUse(ReadAll); len(lists) == 0 || r.suffices(lists[0], ReadAll, nil) {
+		t.Errorf("the ACLs of an empty tree allow a snapshot: %v", lists)
+	}
 }
