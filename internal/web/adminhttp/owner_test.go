@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -20,6 +22,8 @@ import (
 	"paddock/internal/ops/probe/control"
 	busiest "paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/security/owner"
+	"paddock/internal/server/access"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
@@ -83,6 +87,53 @@ func TestTheOwnerIsAnOperator(t *testing.T) {
 	}
 }
 
+func TestOwnerHeaderNeedsItsProofFile(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startOnDisk(t, nil)
+		r, err := http.NewRequest("GET", s.base+"/commands/usage", nil)
+		must(t, err)
+		r.Header.Set(owner.Header, "no-such-proof")
+		res, err := s.client.Do(r)
+		must(t, err)
+		defer res.Body.Close()
+		if res.StatusCode != 401 {
+			t.Errorf("status %d", res.StatusCode)
+		}
+	})
+}
+
+// A command that is only off by default stays available to the owner, but not to other operators.
+func TestCommandsEnabledOnlyForTheOwner(t *testing.T) {
+	for name, tc := range map[string]struct {
+		forOwner        bool
+		change, restore int // an enabled restore goes on to reject the empty body
+	}{
+		"enabled for the owner": {true, 200, 400},
+		"disabled for everyone": {false, 503, 503},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				s := startOnDisk(t, keys{"admin.restore.enabled": "false"})
+				s.cfg.Admin.OwnerRestore = tc.forOwner
+				s.cfg.Admin.OwnerControl = tc.forOwner
+				s.want(request{path: "/commands/restore", auth: super, body: "snapshot"}, 503, "")
+				s.want(request{path: "/commands/change_settings", auth: super, body: `{"maxCnxns":"7"}`}, 503, "")
+
+				status := statusOfChange(t, ownerOf(s))
+				if status != tc.change {
+					t.Errorf("the owner's change: status %d, want %d", status, tc.change)
+				}
+				empty := httptest.NewRequest("POST", "/commands/restore", nil)
+				err := s.restore(exchange{req: empty, caller: access.Caller{Owner: true}})
+				got, _ := errors.AsType[refusal](err)
+				if got.status != tc.restore {
+					t.Errorf("the owner's restore: status %d, want %d", got.status, tc.restore)
+				}
+			})
+		})
+	}
+}
+
 func TestTheOwnerOverHTTPS(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		ca := certtest.NewCA(t)
@@ -108,6 +159,13 @@ func TestAnotherHostLearnsNothingAndGetsNothing(t *testing.T) {
 		text, err := words.Client{Dial: a.Dial, Timeout: servertest.Patience}.Ask(t.Context(), s.host.Addr(), "lnge")
 		if err != nil || strings.Contains(text, "Admin") {
 			t.Errorf("%q, %v", text, err)
+		}
+		proofPlace := request{path: "/commands/" + ownerCommand}
+		s.want(proofPlace, 200, "data_dir")
+		s.client = &http.Client{Transport: &http.Transport{DialContext: a.Dial}}
+		body := s.want(proofPlace, 200, "")
+		if strings.Contains(body, "data_dir") {
+			t.Errorf("another host learns the data directory: %s", body)
 		}
 	})
 }

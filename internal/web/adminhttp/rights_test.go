@@ -94,8 +94,14 @@ func (s *site) watch(c *zk.Client, paths ...string) {
 
 // beginRestore returns when the server waits for the body. finish sends it.
 func (s *site) beginRestore(file string) (finish func() (status int)) {
+	return s.beginPost("restore", file)
+}
+
+// beginPost is beginRestore for any command.
+func (s *site) beginPost(command, body string) (finish func() (status int)) {
 	c := s.dial()
-	fmt.Fprintf(c, "POST /commands/restore HTTP/1.1\nHost: localhost\nAuthorization: ip\nExpect: 100-continue\nContent-Length: %d\n\n", len(file))
+	fmt.Fprintf(c, "POST /commands/%s HTTP/1.1\nHost: localhost\nAuthorization: ip\n", command)
+	fmt.Fprintf(c, "Expect: 100-continue\nContent-Length: %d\n\n", len(body))
 	in := bufio.NewReader(c)
 	status := func() int {
 		res, err := http.ReadResponse(in, nil)
@@ -105,7 +111,7 @@ func (s *site) beginRestore(file string) (finish func() (status int)) {
 	if got := status(); got != http.StatusContinue {
 		s.t.Fatalf("status %d before the body", got)
 	}
-	return func() int { io.WriteString(c, file); return status() }
+	return func() int { io.WriteString(c, body); return status() }
 }
 
 func TestSnapshotAndRestoreFollowEveryACL(t *testing.T) {
@@ -231,6 +237,18 @@ func TestZnodeClosedDuringARestore(t *testing.T) {
 			t.Errorf("status %d", status)
 		}
 		wantTop(t, "/a", s.host)
+	})
+}
+
+func TestZnodeClosedDuringAChangeOfSettings(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, nil)
+		finish := s.beginPost("change_settings", `{"maxCnxns":"7"}`)
+		s.put("/a", 0, digestOf(billing).with(proto.PermAll))
+		status := finish()
+		if status != 403 {
+			t.Errorf("status %d", status)
+		}
 	})
 }
 
