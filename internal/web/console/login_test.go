@@ -93,6 +93,20 @@ func TestTokenOnlyForFiles(t *testing.T) {
 	})
 }
 
+func TestPathOfTheConfigFileNeedsTheToken(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := consoletest.Ensemble(t, "default", zktest.Start(t).Addr())
+		e.From = filepath.Join(t.TempDir(), "private.cfg")
+		opt := console.Options{Ensembles: []*api.Ensemble{e}, Token: token, TokenOnlyForFiles: true}
+		stranger := consoletest.Start(t, opt)
+		stranger.With("Authorization", "Bearer "+token).Get("/api/v1/doctor").Want(200, "private.cfg")
+		body := stranger.Get("/api/v1/doctor").Want(200).Body
+		if strings.Contains(body, "private.cfg") {
+			t.Errorf("a caller without the token gets %s", body)
+		}
+	})
+}
+
 func TestEachPersonHasASession(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := protected(t)
@@ -178,6 +192,10 @@ func TestToken(t *testing.T) {
 		c.Get("/znodes/v1/").Want(401)
 
 		c.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		wrongLink := c.Get("/?token=wrong").Want(303).Header
+		if wrongLink.Get("Set-Cookie") != "" {
+			t.Error("a link with a wrong token sets a cookie")
+		}
 		link := c.Get("/tree/a%3Fb?ensemble=default&token=" + token).Want(303).Header
 		cookie := link.Get("Set-Cookie")
 		if link.Get("Location") != "/tree/a%3Fb?ensemble=default" || !strings.Contains(cookie, "HttpOnly; SameSite=Strict") || strings.Contains(cookie, token) {

@@ -184,6 +184,7 @@ func TestUndoOfAnACL(t *testing.T) {
 			t.Errorf("the ACL is %v", got)
 		}
 		s.Do("POST", route, object{"path": "/a", "zxid": later}).Want(http.StatusForbidden)
+		s.Do("POST", route, object{"path": "/a", "zxid": later, "dryRun": true}).Want(http.StatusForbidden)
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": bad}).Want(http.StatusOK, "nothing to change")
 		s.SetACL("/a", []zk.ACL{ann, host(zk.PermAll)})
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": later}).Want(http.StatusConflict, "same identities")
