@@ -80,7 +80,7 @@ func TestServerStatusGivesTheReasonOnStandardError(t *testing.T) {
 	servertest.Connect(t, e.Addr(1)).Close()
 	e.Kill(3)
 	servertest.Await(t, "the loss of the quorum", func() bool { return e.Server(1).Mode() != "follower" })
-	awaitReason(1, `\(no quorum\).* Start those servers.* run "paddock status"`)
+	awaitReason(1, `\(no quorum\).* Start those servers.* run "paddock status `)
 }
 
 // failedServerStatus checks the output of "paddock server status" for a server that does not serve.

@@ -14,7 +14,8 @@ var (
 	// modeInProse matches a mode that is a word of a sentence. The surrounding text distinguishes it from a
 	// hostname, path or setting, as in "lookup leader: no such host".
 	modeInProse = regexp.MustCompile(`\b(an?|as|elected|healthy|no|only|or|own|ran|the) ` +
-		`(leader|follower|observer|standalone)('?s)?[.,:;)]?( |$)`)
+		`(leader|follower|observer|standalone)('?s)?[.,:;)]?( |$)` +
+		`|\(leader \d+:`) // the start of a dial error
 
 	modeSynonyms = strings.NewReplacer("leader", "leading server", "follower", "following server",
 		"observer", "observing server", "standalone", "single-node")
@@ -31,7 +32,7 @@ func WithoutModes(reason string) string {
 	if match == nil {
 		return reason
 	}
-	const seeStatus = `. For details, run "paddock status"`
+	const seeStatus = `. For details, run "paddock status HOST:PORT"`
 	before := reason[:match[0]]
 	end := max(strings.LastIndex(before, ". "), strings.LastIndex(before, "; "), strings.LastIndex(before, ", and "))
 	if end < 0 {

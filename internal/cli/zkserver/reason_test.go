@@ -14,7 +14,7 @@ import (
 var healthCheck = regexp.MustCompile(`(?i)leader|follower|standalone|observer`)
 
 func TestWithoutModes(t *testing.T) {
-	const details = `. For details, run "paddock status"`
+	const details = `. For details, run "paddock status HOST:PORT"`
 	for name, tc := range map[string]struct{ reason, want string }{
 		"no quorum": {
 			"it is not in sync with a leader (looking). " + diag.RemedyNoQuorum,
@@ -25,6 +25,9 @@ func TestWithoutModes(t *testing.T) {
 		"quorum port": {
 			"server 3: it is the elected leader, but has not responded. " + diag.RemedyQuorumPort,
 			"server 3: it is the elected leading server, but has not responded. " + diag.RemedyQuorumPort},
+		"dial error": {
+			"server 3: refused (leader 3: dial tcp 10.0.0.3:2888: refused)",
+			"server 3: refused (leading server 3: dial tcp 10.0.0.3:2888: refused)"},
 		"quorum security": {diag.RemedyQuorumSecurity, diag.RemedyQuorumSecurity},
 		"list change": {
 			diag.CauseListChange + ": [2 3] may elect their own leader. Give all servers the same lines",
