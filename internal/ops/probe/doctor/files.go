@@ -21,9 +21,9 @@ import (
 
 const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next start."
 
-const adviceRenamed = "If a data directory or its version-2 was renamed, move it back or configure its new path, " +
-	"on every affected server, before you stop any. A server does not repair a rename: " +
-	"it exits when it needs a new log file, and can restart empty. If nothing was renamed: "
+const adviceRenamed = "If version-2 was renamed, move it back. If dataDir or dataLogDir was renamed, move it back " +
+	"or configure its new path. Do this on every affected server before you stop any. A server does not repair " +
+	"a rename: it exits when it needs a new log file, and can restart empty. If nothing was renamed: "
 
 // stored is what a server's files say. A field is zero if it is unknown.
 type stored struct {
