@@ -115,7 +115,7 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 		"wget -qO- http://localhost:8080/commands/ruok",
 		"zkServer.sh status | grep standalone",
 		// These two replace curl and cub in docs/start/migration-images.md.
-		"wget -qO- http://localhost:8080/commands/ruok | grep error | grep null",
+		"wget -qO- http://127.0.0.1:8080/commands/ruok | grep error | grep null",
 		"paddock status localhost:2181",
 	}
 	p := newProject(t, t.TempDir()+"/compose.yaml")
@@ -139,6 +139,27 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 	}
 	if log := p.run(t, "logs zk"); strings.Contains(log, "WARN") {
 		t.Errorf("the checks cause a warning:\n%s", log)
+	}
+}
+
+// Docker's hosts file resolves localhost to ::1 as well.
+func TestComposeHealthChecksWithPreferIPv4(t *testing.T) {
+	startDocker(t)
+	p := newProject(t, t.TempDir()+"/compose.yaml")
+	write(t, string(p), fmt.Sprintf(`{name: ipv4, services: {zk: {image: %q,
+  environment: {JVMFLAGS: "-Djava.net.preferIPv4Stack=true"}}}}`, imageName+":"+version(t)+"-shell"))
+	p.run(t, "up --detach")
+	p.await(t, "logs zk", "accept only IPv4")
+	for _, check := range []string{
+		"paddock container health",
+		"paddock status localhost:2181",
+		"zkServer.sh status | grep standalone",
+		"nc -z localhost 2181",
+		"bash -c 'exec 3<>/dev/tcp/localhost/2181'",
+		"wget -qO- http://127.0.0.1:8080/commands/ruok",
+		"! nc -z ::1 2181",
+	} {
+		run(t, "docker-compose", append(p.args("exec zk sh -c"), check)...)
 	}
 }
 
