@@ -15,6 +15,7 @@ import (
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
+	"paddock/zk"
 )
 
 // killedAfter lets a number of files be replaced. It then changes nothing more, as if the process were killed.
@@ -146,6 +147,34 @@ func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
 		all := c.status(empty, successor, other.Addr(other.Leader()))
 		if !strings.Contains(all[0].Reason, successor+" is also a leader") || all[1].State != words.NotReady || all[2].State != words.Ready {
 			t.Errorf("got %+v", all)
+		}
+	})
+}
+
+// No transaction links the newest survivor to the others: it has purged their last one, and their oldest znode is
+// deleted. Only its lineage file proves the common history, so the command must keep that file's tree identity.
+func TestRecoveryElectsTheNewestDataAfterAPurge(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "snapCount=20")
+		time.Sleep(time.Minute) // the lineage file follows the tree with a delay
+		c.kill(4, 5)
+		client := c.connect(3)
+		c.must(client.Delete(t.Context(), "/before", zk.AnyVersion))
+		paths := c.fill(client, "new", 100)
+		c.agree()
+		time.Sleep(time.Minute)
+		c.stopAll()
+		c.removeFiles(3, "log.100000001")
+
+		for _, sid := range []int{3, 4, 5} {
+			c.list(sid, 3, 4, 5)
+			c.recoverSays(sid, "1,2", "The recovery is recorded")
+		}
+		c.Start(3, 4, 5)
+		c.Leader()
+		for _, sid := range []int{3, 4, 5} {
+			c.lacks(sid, "/before")
+			c.has(sid, paths...)
 		}
 	})
 }
