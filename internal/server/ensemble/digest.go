@@ -70,7 +70,7 @@ func (n *node) upToDate(p proto.Packet) peernet.Item {
 		p.Data = n.opt.Pipeline.Comparison().Proof()
 		return peernet.Encode(&p)
 	}
-	if !n.opt.Pipeline.Paused() {
+	if n.queuedPauses.Load() == 0 && !n.opt.Pipeline.Paused() {
 		return peernet.Item{Frame: frame()}
 	}
 	return peernet.Item{Body: func(w io.Writer) error {

@@ -34,6 +34,7 @@ type node struct {
 	quick         atomic.Bool  // see zab.Lease
 	lineageStatus atomic.Pointer[zab.LineageStatus]
 	moved         atomic.Int64 // see advanced
+	queuedPauses  atomic.Int32 // above 0 while the applier is still in a role that the peer has left
 
 	// For the Reason.
 	hasServed    atomic.Bool             // since the start

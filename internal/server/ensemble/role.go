@@ -53,10 +53,7 @@ func (r *role) become(s zab.Status) {
 	continues := served && serves && was.Role == s.Role && was.Epoch == s.Epoch && was.Link == s.Link
 	if served && !continues || r.readOnly && s.Role != proto.Looking {
 		r.upstream, r.readOnly = nil, false
-		n.applier.then(0, func() {
-			n.view.setReadOnly(false)
-			n.opt.Pipeline.Pause()
-		})
+		n.queuePause()
 	}
 	r.listener.open(r.portFor(s))
 	r.scheduleReadOnly()
@@ -68,6 +65,16 @@ func (r *role) become(s zab.Status) {
 	}
 	now := r.now()
 	n.applier.then(0, func() { n.view.store(s, now) })
+}
+
+// queuePause has the applier end the pipeline's current role.
+func (n *node) queuePause() {
+	n.queuedPauses.Add(1)
+	n.applier.then(0, func() {
+		n.view.setReadOnly(false)
+		n.opt.Pipeline.Pause()
+		n.queuedPauses.Add(-1)
+	})
 }
 
 // serve starts the pipeline as leader or learner of a new epoch.
@@ -110,10 +117,7 @@ func (r *role) setLineageStatus(s *zab.LineageStatus) {
 	}
 	if r.readOnly {
 		r.readOnly = false
-		n.applier.then(0, func() {
-			n.view.setReadOnly(false)
-			n.opt.Pipeline.Pause()
-		})
+		n.queuePause()
 	}
 	r.scheduleReadOnly()
 }

@@ -35,7 +35,7 @@ func (s *server) record(o *zab.Out) {
 // proof returns the data of an UPTODATE. In internal/server/ensemble a new leader waits for its applier
 // first. Here it does so only if the trees are split, so that other runs keep their lagging appliers.
 func (v *service) proof() []byte {
-	if v.s.r.split != nil && v.pipe.Paused() {
+	if v.s.r.split != nil && (v.queuedPauses > 0 || v.pipe.Paused()) {
 		v.catchUp()
 	}
 	return v.pipe.Comparison().Proof()

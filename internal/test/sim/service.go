@@ -33,6 +33,8 @@ type service struct {
 	mode  mode   // what the applier last told the pipeline
 	since time.Duration
 
+	queuedPauses int // as in internal/server/ensemble
+
 	readOnly      bool // ReadOnly is queued or in force
 	readOnlyAt    time.Duration
 	mustNotAnswer bool // the applier has got past the card of a successor
@@ -199,7 +201,11 @@ func (v *service) enter(m mode, change func()) {
 func (v *service) became(st zab.Status, ends, begins bool) {
 	if ends || v.readOnly && st.Role != proto.Looking {
 		v.readOnly = false
-		v.enter(paused, v.pipe.Pause)
+		v.queuedPauses++
+		v.enter(paused, func() {
+			v.pipe.Pause()
+			v.queuedPauses--
+		})
 	}
 	v.readOnlyAt = 0
 	if after := v.s.r.set.readOnlyAfter; after > 0 && st.Role == proto.Looking && !v.readOnly {
