@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/sys/vfs"
@@ -28,6 +29,8 @@ func (c *cluster) awaitRepair(sids ...int) {
 
 // lose deletes the matching files of a running server, and returns their contents by path.
 func (c *cluster) lose(sid int, pattern string) map[string][]byte {
+	c.t.Helper()
+	synctest.Wait() // a follower can respond to a committed write before it has created its own log
 	c.Server(sid).LosesFiles = true
 	disk, lost := c.Server(sid).Disk(), map[string][]byte{}
 	files, err := disk.ReadDir(c.file(sid, ""))
@@ -39,6 +42,9 @@ func (c *cluster) lose(sid int, pattern string) map[string][]byte {
 			c.must(err)
 			c.must(disk.Remove(path))
 		}
+	}
+	if len(lost) == 0 {
+		c.t.Fatalf("server %d has no file that matches %s", sid, pattern)
 	}
 	c.must(disk.SyncDir(c.file(sid, "")))
 	return lost
