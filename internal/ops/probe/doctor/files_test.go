@@ -167,7 +167,8 @@ func TestRenamedDirectory(t *testing.T) {
 			}
 			testnet.Bubble(t, func(t *testing.T) {
 				opt := options()
-				opt.LosesFiles = true
+				opt.Hooks.FS = nil // a server detects a rename only on the real file system
+				opt.OnDisk, opt.LosesFiles = true, true
 				s := servertest.New(t, opt)
 				if tt.member {
 					e := servertest.NewEnsemble(t, "ppp", opt)
@@ -183,6 +184,7 @@ func TestRenamedDirectory(t *testing.T) {
 				}
 				must(t, s.Start())
 				create(t, connect(t, s.Addr()), 2, "/n", 1, 0)
+				time.Sleep(5 * time.Second) // until no file is being written
 				file := s.ConfigFile()
 
 				must(t, os.Rename(dir+"/"+tt.renamed, dir+"/renamed"))
