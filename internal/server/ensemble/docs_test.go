@@ -27,6 +27,7 @@ import (
 	"paddock/internal/consensus/zab"
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/manifest"
 	"paddock/proto"
 )
@@ -97,6 +98,7 @@ func TestDocJSONFields(t *testing.T) {
 		{"docs/protocol/election.md", "paddocks-addition", reflect.TypeFor[addition]()},
 		{"docs/protocol/storage.md", "the-lineage-file", reflect.TypeFor[lineage.Lineage]()},
 		{"docs/protocol/storage.md", "the-server-file", reflect.TypeFor[datadir.ServerNote]()},
+		{"docs/protocol/storage.md", "replaced-data", reflect.TypeFor[storage.ReplacedData]()},
 		{"docs/protocol/storage.md", "the-manifest-of-a-backup", reflect.TypeFor[manifest.Manifest]()},
 		{"docs/protocol/membership.md", "the-members-file", reflect.TypeFor[datadir.MembersNote]()},
 	} {
