@@ -151,8 +151,9 @@ func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
 	})
 }
 
-// No transaction links the newest survivor to the others: it has purged their last one, and their oldest znode is
-// deleted. Only its lineage file proves the common history, so the command must keep that file's tree identity.
+// No transaction links the newest survivor to the others: its logs no longer contain their last transaction, and their
+// oldest znode is deleted. Only its lineage file proves the common history, so the command must keep that file's
+// tree identity.
 func TestRecoveryElectsTheNewestDataAfterAPurge(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := twoSites(t, "pppoo", "snapCount=20")

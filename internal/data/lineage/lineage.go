@@ -37,7 +37,7 @@ type Lineage struct {
 
 	SnapshotEnd SnapshotEnd `json:"snapshot_end,omitzero"`
 
-	Content Content `json:"content,omitzero"` // only package datadir sets it
+	Content Content `json:"content,omitzero"` // Dir.Lineage omits it; see Dir.Content
 
 	LastServed []int64 `json:"last_served,omitempty"` // the voters of its last serving leader, if its list is fixed
 	// LastWeights has, by group, the weights of those voters. It is nil if they had no groups.

@@ -70,6 +70,7 @@ func (n *node) upToDate(p proto.Packet) peernet.Item {
 		p.Data = n.opt.Pipeline.Comparison().Proof()
 		return peernet.Encode(&p)
 	}
+	// Read the counter first: the applier decrements it only after pausing, so no pause can be missed.
 	if n.queuedPauses.Load() == 0 && !n.opt.Pipeline.Paused() {
 		return peernet.Item{Frame: frame()}
 	}

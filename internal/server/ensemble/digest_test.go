@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// An applier that lags through a whole election has not even paused the pipeline. Its digest is then outdated,
+// An applier that lags through a whole election has not yet paused the pipeline. Its digest is then outdated,
 // so a learner with a mismatch could not compare its tree until the next write.
 func TestUpToDateWaitsForALaggingApplier(t *testing.T) {
 	data := tree.New()

@@ -67,7 +67,7 @@ func (r *role) become(s zab.Status) {
 	n.applier.then(0, func() { n.view.store(s, now) })
 }
 
-// queuePause has the applier end the pipeline's current role.
+// queuePause queues a task that pauses the pipeline, which ends its current role.
 func (n *node) queuePause() {
 	n.queuedPauses.Add(1)
 	n.applier.then(0, func() {
