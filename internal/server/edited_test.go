@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/test/certtest"
@@ -210,6 +211,33 @@ func TestRetiredVotersFollowTheSurvivor(t *testing.T) {
 		if now := c.Server(survivor).Local().Health().Epoch; now != epoch {
 			t.Errorf("the epoch %d has followed %d", now, epoch)
 		}
+	})
+}
+
+// The others' logs no longer contain server 3's last transaction, and its oldest znode is deleted. Only its lineage
+// file proves the common history, so the refused start must keep that file's tree identity.
+func TestMemberRejoinsAfterRefusingToRunStandalone(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "ppp", "snapCount=20")
+		time.Sleep(time.Minute) // the lineage file follows the tree with a delay
+		c.Stop(3)
+		client := c.connect(c.Leader())
+		c.must(client.Delete(t.Context(), "/before", zk.AnyVersion))
+		paths := c.fill(client, "new", 100)
+		time.Sleep(time.Minute)
+		for _, sid := range others(3) {
+			c.Stop(sid)
+			c.removeFiles(sid, "log.100000001")
+		}
+		c.Start(1, 2)
+		c.Leader()
+
+		err := c.editList(3, 3)
+		if err == nil || !strings.Contains(err.Error(), diag.CauseShrunkList) {
+			t.Fatalf("got %v, want a refusal to run standalone", err)
+		}
+		c.must(c.editList(3, 1, 2, 3))
+		c.has(3, paths...)
 	})
 }
 

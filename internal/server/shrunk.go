@@ -49,7 +49,8 @@ func (s *Server) checkShrunkList(security credentials.Security) error {
 	}
 	if view.Behind() { // the next start may come after the others were stopped
 		note.BehindAt = dir.Last
-		if err := s.store.WriteLineage(note); err != nil {
+		err := s.store.WriteLineageBeforeStart(dir, note)
+		if err != nil {
 			return fmt.Errorf("%w: %w", errEnsembleWentOn, err)
 		}
 	}

@@ -106,6 +106,13 @@ func (n *Notes) WriteLineage(l lineage.Lineage) error {
 	return n.setName(l.Name())
 }
 
+// WriteLineageBeforeStart is WriteLineage for a server that has not called StartMember or StartAlone.
+// It preserves the tree identity in d, which those methods would have loaded.
+func (n *Notes) WriteLineageBeforeStart(d lineage.Dir, l lineage.Lineage) error {
+	n.content = d.Content()
+	return n.WriteLineage(l)
+}
+
 // DescribeTree makes the note describe a tree whose oldest znode the transaction eldest has created.
 func (n *Notes) DescribeTree(eldest lineage.Txn) error {
 	n.content.Eldest = eldest
