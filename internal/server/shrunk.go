@@ -49,7 +49,7 @@ func (s *Server) checkShrunkList(security credentials.Security) error {
 	}
 	if view.Behind() { // the next start may come after the others were stopped
 		note.BehindAt = dir.Last
-		err := s.store.WriteLineageBeforeStart(dir, note)
+		err := s.store.WriteLineage(note)
 		if err != nil {
 			return fmt.Errorf("%w: %w", errEnsembleWentOn, err)
 		}

@@ -37,19 +37,35 @@ func (n *Notes) ReadLineage() (d lineage.Dir, err error) {
 			return d, err
 		}
 	}
-	path := n.path(LineageFile)
-	text, err := vfs.ReadFile(n.fs, path)
+	d.Note, err = readLineageFile(n.fs, n.dir)
+	return d, err
+}
+
+// readLineageFile returns nil if dir has no lineage file.
+func readLineageFile(fsys vfs.FS, dir string) (*lineage.Lineage, error) {
+	path := filepath.Join(dir, LineageFile)
+	text, err := vfs.ReadFile(fsys, path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return d, nil
+		return nil, nil
 	} else if err != nil {
-		return d, fmt.Errorf("storage: %w", err)
+		return nil, fmt.Errorf("storage: %w", err)
 	}
 	note, err := lineage.Decode(text)
 	if err != nil {
-		return d, fmt.Errorf("storage: %s: %w: %w (nothing was changed; if the data belongs to this ensemble, remove this file)", path, ErrDamagedLineage, err)
+		return nil, fmt.Errorf("storage: %s: %w: %w (nothing was changed; "+
+			"if the data belongs to this ensemble, remove this file)", path, ErrDamagedLineage, err)
 	}
-	d.Note = &note
-	return d, nil
+	return &note, nil
+}
+
+// readContent returns the tree identity in the lineage file of dir. A rewrite must preserve it, or the file would
+// no longer match its tree, and other servers could reject the data: see lineage.Dir.Doubted.
+func readContent(fsys vfs.FS, dir string) (lineage.Content, error) {
+	note, err := readLineageFile(fsys, dir)
+	if note == nil {
+		return lineage.Content{}, err
+	}
+	return note.Content, nil
 }
 
 // StartMember returns the lineage of a member's data, and corrects the note. d is the result of ReadLineage with
@@ -92,8 +108,16 @@ func (n *Notes) adopt(d lineage.Dir, l lineage.Lineage) error {
 }
 
 // WriteLineage makes l the durable note. No crash leaves an id in acceptedEpoch that the note lacks.
+// It ignores l.Content, and preserves the tree identity.
 func (n *Notes) WriteLineage(l lineage.Lineage) error {
-	if was := n.name.Load(); was != nil && *was != l.Name() {
+	was := n.name.Load()
+	if was == nil { // StartMember or StartAlone has not loaded the identity yet
+		content, err := readContent(n.fs, n.dir)
+		if err != nil {
+			return err
+		}
+		n.content = content
+	} else if *was != l.Name() {
 		if err := n.setName(""); err != nil {
 			return err
 		}
@@ -104,13 +128,6 @@ func (n *Notes) WriteLineage(l lineage.Lineage) error {
 	}
 	n.note = &l
 	return n.setName(l.Name())
-}
-
-// WriteLineageBeforeStart is WriteLineage for a server that has not called StartMember or StartAlone.
-// It preserves the tree identity in d, which those methods would have loaded.
-func (n *Notes) WriteLineageBeforeStart(d lineage.Dir, l lineage.Lineage) error {
-	n.content = d.Content()
-	return n.WriteLineage(l)
 }
 
 // DescribeTree makes the note describe a tree whose oldest znode the transaction eldest has created.
@@ -133,7 +150,13 @@ func (n *Notes) writeContent() error {
 }
 
 // WriteLineage makes l the durable note beside the snapshots in dir, on which no server runs.
+// It ignores l.Content, and preserves the tree identity.
 func WriteLineage(fsys vfs.FS, dir string, l lineage.Lineage) error {
+	content, err := readContent(fsys, dir)
+	if err != nil {
+		return err
+	}
+	l.Content = content
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, LineageFile), l.Encode())
 }
 
@@ -144,7 +167,8 @@ func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
 			return err
 		}
 	}
-	return WriteLineage(fsys, dir, lineage.Lineage{Origin: origin})
+	// The old file describes another tree and may be corrupt, so nothing is preserved from it.
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, LineageFile), lineage.Lineage{Origin: origin}.Encode())
 }
 
 // BeginHistoryReplaces reports whether BeginHistory replaces a file of this name. Such files outlive

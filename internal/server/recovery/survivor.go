@@ -63,9 +63,6 @@ func readSurvivor(cfg *config.Config) (*survivor, error) {
 	dir.Server = &cfg.Ensemble.ServerID
 	s := &survivor{cfg: cfg, last: loaded.LastZxid, epoch: max(dir.Current, int64(loaded.LastZxid.Epoch()))}
 	s.note = treefile.WithTree(dir, t, s.last).Lineage()
-	// Lineage omits Content. Without it, the rewritten file would not match its tree, and other survivors could
-	// reject this data.
-	s.note.Content = dir.Content()
 
 	txn, logged, err := src.FindTxn(s.last)
 	if err != nil {

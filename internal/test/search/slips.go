@@ -246,9 +246,7 @@ func (s slip) recover(list *quorum.Config) {
 	survivors := list.Voters()
 	first := s.next.disk(survivors[0])
 	store := openStore(first, func(string) {})
-	dir := store.dir(&survivors[0])
-	note, former := dir.Lineage(), first.list
-	note.Content = dir.Content()
+	note, former := store.dir(&survivors[0]).Lineage(), first.list
 	if former == nil || former.Quorum(list.IsVoter) || !note.Served || note.ReplacedBy != nil || first.last.depth == 0 {
 		return // the command refuses
 	}
