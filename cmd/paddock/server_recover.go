@@ -27,10 +27,11 @@ func serverRecoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover zoo.cfg {--gone ID,... | --take-back}",
 		Short: "recover from permanent quorum loss with the surviving servers",
-		Long: `Prepare a stopped, surviving server to continue without the servers in --gone. First edit
-its server list to contain only survivors, and change observers to participants. Run the
-command on each survivor, then start them all. The command does not wait for them. They
-serve once all are running; until then, paddock status lists the missing ones.
+		Long: `Prepare a stopped, surviving server to continue without the servers in --gone. First back
+up every survivor, remove the lost servers from its server list, and change observers to
+participants. Run the command on each survivor, then start them all, before any new, empty
+server. The command does not wait for them. They serve once all voters are running; until
+then, paddock status lists the missing ones.
 
 The survivors pick the newest data among them, start a new lineage and end all
 sessions. Writes that reached only the lost servers are lost. A lost server that
@@ -69,7 +70,7 @@ responds, or the survivors still form a quorum.`,
 			if takeBack {
 				report, err = recovery.TakeBack(cmd.Context(), cfg, dryRun, files, recovery.DialTCP)
 			} else {
-				report, err = recovery.Stopped(cmd.Context(), cfg, gone, dryRun, files, recovery.DialTCP)
+				report, err = recovery.Stopped(cmd.Context(), cfg, gone, dryRun, files, recovery.DialTCP, printWarning)
 			}
 			if errors.Is(err, recovery.ErrRuns) {
 				return fmt.Errorf("%w%s", err, whatItKnows(cmd.Context(), cfg.ClientAddr))

@@ -581,7 +581,7 @@ func TestForeignTreeUnderAnIntactNoteStaysOut(t *testing.T) {
 			slip(c, other)
 			for range 2 { // the first start must not make the note fit
 				c.Start(1, 2)
-				c.said(2, "server 1 has a different lineage")
+				c.said(2, "this server does not vote for server 1")
 				c.Start(3)
 				c.staysOut(1, "does not describe")
 				c.has(2, paths...)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
-	"paddock/zk"
 )
 
 // killedAfter lets a number of files be replaced. It then changes nothing more, as if the process were killed.
@@ -46,7 +46,8 @@ func (k *killedAfter) Remove(name string) error {
 // interruptRecover reports whether the command had more than that many files to replace.
 func (c *cluster) interruptRecover(sid, renames int) bool {
 	files := &killedAfter{FS: vfs.OS, renames: renames}
-	_, _ = recovery.Stopped(c.t.Context(), c.load(sid), recovery.Gone{1: {ID: 1}, 2: {ID: 2}, 3: {ID: 3}}, false, files, c.dialer)
+	_, _ = recovery.Stopped(c.t.Context(), c.load(sid), recovery.Gone{1: {ID: 1}, 2: {ID: 2}, 3: {ID: 3}}, false, files, c.dialer,
+		func(warning string) { c.t.Error(warning) })
 	return files.killed
 }
 
@@ -156,17 +157,7 @@ func TestStatusSeesAnEmptyEnsembleBesideTheSuccessor(t *testing.T) {
 // tree identity.
 func TestRecoveryElectsTheNewestDataAfterAPurge(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
-		c := twoSites(t, "pppoo", "snapCount=20")
-		time.Sleep(time.Minute) // the lineage file follows the tree with a delay
-		c.kill(4, 5)
-		client := c.connect(3)
-		c.must(client.Delete(t.Context(), "/before", zk.AnyVersion))
-		paths := c.fill(client, "new", 100)
-		c.agree()
-		time.Sleep(time.Minute)
-		c.stopAll()
-		c.removeFiles(3, "log.100000001")
-
+		c, paths := lagBehindTheLogs(t, "pppoo", "", 4, 5)
 		for _, sid := range []int{3, 4, 5} {
 			c.list(sid, 3, 4, 5)
 			c.recoverSays(sid, "1,2", "The recovery is recorded")
@@ -176,6 +167,43 @@ func TestRecoveryElectsTheNewestDataAfterAPurge(t *testing.T) {
 		for _, sid := range []int{3, 4, 5} {
 			c.lacks(sid, "/before")
 			c.has(sid, paths...)
+		}
+	})
+}
+
+// The new servers are a quorum, and the survivor abstains while it calls the lost servers.
+func TestRecoveryWithNewServersServesTheSurvivorsData(t *testing.T) {
+	for _, extra := range []string{"", "reconfigEnabled=true"} {
+		runInBubble(t, extra, func(t *testing.T) {
+			c := twoSites(t, "pppoo", extra)
+			c.kill(1, 2, 3, 4, 5)
+			c.wipe(4)
+			c.wipe(5)
+			for _, sid := range []int{3, 4, 5} {
+				c.list(sid, 3, 4, 5)
+			}
+			c.recoverSays(3, "1,2", "Start the servers that have data before any empty ones")
+			c.Start(3, 4, 5)
+			for _, sid := range []int{4, 5, 3} {
+				c.has(sid, "/before")
+			}
+		})
+	}
+}
+
+func TestRepeatedRecoveryWarnsOfARehearsal(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.create(c.connect(5), "/rehearsed")
+		c.kill(survivors...)
+		want := regexp.MustCompile(`^warning: if the earlier recovery was a rehearsal, wipe .* of \d{4}-\d\d-\d\dT.*\n` +
+			`This server has already recovered without the servers \[1 2 3\]\. Nothing was changed\.$`)
+		for _, dryRun := range []bool{true, false} {
+			if got := c.tryRecover(5, "1,2,3", dryRun); !want.MatchString(got) {
+				t.Errorf("with dryRun=%t, got %q, want %v", dryRun, got, want)
+			}
 		}
 	})
 }

@@ -77,11 +77,13 @@ func (c *cluster) tryRecover(sid int, gone string, dryRun bool) string {
 	c.t.Helper()
 	ids, err := recovery.ParseGone(strings.Split(gone, ","))
 	c.must(err)
-	text, err := recovery.Stopped(c.t.Context(), c.load(sid), ids, dryRun, vfs.OS, c.dialer)
+	var warnings string
+	warn := func(text string) { warnings += "warning: " + text + "\n" }
+	text, err := recovery.Stopped(c.t.Context(), c.load(sid), ids, dryRun, vfs.OS, c.dialer, warn)
 	if err != nil {
 		return "error: " + err.Error()
 	}
-	return text
+	return warnings + text
 }
 
 func (c *cluster) recoverSays(sid int, gone, want string) {

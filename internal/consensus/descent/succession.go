@@ -130,10 +130,34 @@ func (c *Check) SplitAt(sid int64) proto.Zxid {
 	return min(own.Origin.At, other.Origin.At)
 }
 
+// bindingRequest returns the recovery request that restricts this server's vote, or nil.
+//
+// An empty server, a seed and a server with Apache's data may be unable to adopt a request (see JoinRecovery), but must
+// not elect each other while the survivor that has it abstains. So another voter's request binds them without being saved.
+func (c *Check) bindingRequest(voters []int64) *lineage.Succession {
+	if c.own.Recovering() || c.own.Settled {
+		return c.own.Recovery()
+	}
+	if c.log.Position().Last < 0 { // this server must not vote at all, and Restraint.Floor would give it a vote
+		return nil
+	}
+	for _, sid := range voters {
+		card := c.server(sid).card
+		if card == nil {
+			continue
+		}
+		request := card.Recovery()
+		if request.HasMember(c.sid) && !slices.ContainsFunc(voters, request.IsGone) {
+			return request
+		}
+	}
+	return nil
+}
+
 // electsSurvivor reports whether this server takes part in a recovery whose successor no voter has settled yet.
 // A survivor that comes later is an ordinary voter.
 func (c *Check) electsSurvivor(voters []int64) bool {
-	asked := c.own.Recovery()
+	asked := c.bindingRequest(voters)
 	hasSuccessor := func(sid int64) bool {
 		card := c.server(sid).card
 		return card != nil && card.Settled && !card.Recovering() && slices.Equal(card.Replaced(), asked.Replaces)
@@ -150,6 +174,28 @@ func (c *Check) MissingSurvivors(voters []int64) (missing []int64) {
 		return quorum.Position{}, c.server(sid).card != nil
 	})
 	return missing
+}
+
+// UnverifiedSurvivors returns the voters of the lineage under recovery that have newer data than this server, but that
+// it rejects for lack of a common transaction. The recovery waits for an operator, because a successor that began
+// without them would make them discard their writes: see lineage.Card.Survives.
+func (c *Check) UnverifiedSurvivors(voters []int64) (newer []int64) {
+	if !c.electsSurvivor(voters) {
+		return nil
+	}
+	replaced := c.bindingRequest(voters).Replaces
+	for _, sid := range voters {
+		card := c.server(sid).card
+		// Zxids do not rank other lineages: a restored backup or a rehearsal has skipped epochs, and looks newest.
+		if card == nil || !card.Served || !slices.Contains(replaced, card.ID) {
+			continue
+		}
+		isNewer := positionOf(*card).After(c.claimedPosition())
+		if isNewer && c.Rejects(sid) && c.ownRelation(sid) == lineage.Unproven {
+			newer = append(newer, sid)
+		}
+	}
+	return newer
 }
 
 // Unanswered returns the former members that this server must call, since they may not know of the recovery.

@@ -63,6 +63,8 @@ type Diagnostics struct {
 	Remedy  string        `json:"remedy,omitempty"`
 	Rival   string        `json:"second_ensemble,omitempty"` // both sides, if another leader serves the same history
 
+	Unverified bool `json:"unverified,omitempty"` // see zab.LineageStatus.Unverified
+
 	RecoveryWaits string `json:"recovery_waits,omitempty"` // why its recovery has not begun, and the remedy
 	LastResort    string `json:"last_resort,omitempty"`    // the end of its response to redy, if it offers a recovery
 

@@ -22,6 +22,10 @@ type LineageStatus struct {
 	Rival          string     // describes a second ensemble that serves the same history beside its own
 	VoterLacksLog  bool       // it has no leader, and another voter is not a candidate because it lacks a log
 
+	// Unverified has the cause and the remedy if descent.Check.IsUnverified holds for a voter. It is set even while
+	// a quorum is possible without that voter. If Outside is set too, both describe the same conflict.
+	Unverified string
+
 	// With managed members, the servers that stand in the way of a change; 0: none.
 	Fixed            int64 // of a reconfig: a voter with a fixed list
 	NoDowngradeGuard int64 // likewise: see Managed
@@ -53,7 +57,7 @@ func (p *Peer) reportLineageStatus() {
 		s.Last = p.last
 		s.VoterLacksLog = p.digest.voterLacksLog()
 	}
-	s.Outside, s.Remedy = p.descent.reportConflict()
+	p.descent.reportConflict(&s)
 	if s != p.lineageStatus {
 		p.lineageStatus = s
 		p.out.LineageStatus = &s

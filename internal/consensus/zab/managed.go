@@ -56,7 +56,10 @@ func (m *managedMembers) statusFor(sid int64) *managed.BootstrapStatus {
 	if m == nil {
 		return nil
 	}
-	return m.StatusFor(sid, managed.Data{Epoch: m.p.current, Zxid: m.p.last, Seed: m.p.descent.isSeed()})
+	s := m.StatusFor(sid, managed.Data{Epoch: m.p.current, Zxid: m.p.last, Seed: m.p.descent.isSeed()})
+	// An adopted request counts too, as it would after a restart. The server that got the command may be wiped next.
+	s.ForceNewEnsemble = s.ForceNewEnsemble || m.p.succession.recovering()
+	return s
 }
 
 // heard records an election message, and answers a new question.

@@ -86,9 +86,10 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage %s after zxid %s, as reported by server %d", own, r.ID, r.At, r.Server)
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
-		"To join the recovered ensemble (the normal choice), stop this server, move its version-2 directories away, and add it there as a new member. " +
-			"Its server list must name the survivors as voters. Wait until it is ready before you start another empty server.",
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
+		"Otherwise join the recovered ensemble: stop this server, move its version-2 directories away, " +
+			"and add it there as a new member. Its server list must name the survivors as voters. " +
+			"Wait until it is ready before you start another empty server.",
 	}
 }
 

@@ -23,6 +23,7 @@ func (a *Admin) diagnostics() answer {
 		d.ID, d.Members = h.Sid, h.Membership.String()
 		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
 		d.Outside, d.Remedy = h.LineageStatus.Outside, h.LineageStatus.Remedy
+		d.Unverified = h.LineageStatus.Unverified != ""
 		d.Rival = h.LineageStatus.Rival
 		d.RecoveryWaits = h.LineageStatus.RecoveryWaits
 		d.DigestStatus = h.DigestStatus

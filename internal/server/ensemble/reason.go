@@ -75,6 +75,9 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 	guards := n.LineageStatus()
 	if guards.Outside != "" {
 		cause := "it stays out of its ensemble because of a lineage (cluster ID) mismatch: " + guards.Outside
+		if guards.Unverified != "" {
+			cause = "it stays out of its ensemble: " + guards.Outside
+		}
 		return &Reason{Cause: cause, Remedy: strings.TrimSuffix(guards.Remedy, ".")}
 	}
 	if s.Stage == zab.Broadcast {
@@ -92,13 +95,14 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		return r
 	}
 	r.Missing = n.missingVoters(s)
+	unverified := strings.TrimSuffix(guards.Unverified, ".")
 	var wait string // the first sentence says what the server waits for, and the others are the remedy
 	switch {
 	case guards.RecoveryWaits != "":
 		r.Cause, wait = "its recovery is blocked", guards.RecoveryWaits
 	case guards.Waits != "":
 		r.Kind = diag.ListChange
-		r.Cause, wait = diag.CauseListChange, guards.Waits
+		r.Cause, wait = diag.CauseListChange, cmp.Or(unverified, guards.Waits)
 	case guards.MembersWait != "":
 		wait = guards.MembersWait
 	case n.opt.EmptyWait != "" && s.Role == proto.Looking && !n.hasServed.Load():
@@ -115,6 +119,8 @@ func (n *node) whyNotServing(s zab.Status) *Reason {
 		r.LastResort = n.offerRecovery(r.Missing, guards.Last)
 	case guards.VoterLacksLog:
 		wait = "the voters that have the latest writes are missing an earlier transaction log. " + digestcheck.AdviceGap
+	case unverified != "":
+		wait = unverified
 	case s.Role != proto.Looking && len(r.Missing) > 0 && s.Stage != zab.Synchronization, len(r.Missing) == 1 && n.ballots.Connected(r.Missing[0].Sid): // elections work
 		r.Kind, r.Remedy = diag.QuorumPort, diag.RemedyQuorumPort
 	}

@@ -65,6 +65,8 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 			return reply{}
 		}
 		return reply{answer, "this server has no data. Run the command on a server with data, or add --from"}
+	case h.LineageStatus.Outside != "" && h.LineageStatus.Unverified != "":
+		return reply{answer, h.LineageStatus.Unverified}
 	case h.LineageStatus.Outside != "":
 		return reply{answer, "the other servers have a different lineage (cluster ID): " + h.LineageStatus.Outside + ". " + h.LineageStatus.Remedy}
 	case h.LineageStatus.LeftOut != 0:

@@ -33,7 +33,7 @@ func TestRecoveryByRootKeepsTheOwner(t *testing.T) {
 	must(t, err)
 	gone, err := ParseGone([]string{"2=10.0.0.2:2888:3888"})
 	must(t, err)
-	_, err = Stopped(t.Context(), cfg, gone, false, vfs.OS, nobody)
+	_, err = Stopped(t.Context(), cfg, gone, false, vfs.OS, nobody, func(warning string) { t.Error(warning) })
 	must(t, err)
 
 	if written, _ := filepath.Glob(file + ".dynamic.*"); len(written) != 1 {

@@ -103,6 +103,7 @@ func TestJudge(t *testing.T) {
 		}, plan, "first wait, since server 2 has not responded"},
 		"no data":              {func(s *scene) { s.h.LineageStatus.Last = 0 }, answer, "this server has no data"},
 		"a search begins":      {func(s *scene) { s.h.LineageStatus.Last, s.leaderless = 0, false }, nothing, ""},
+		"an unverified voter":  {func(s *scene) { s.h.LineageStatus.Outside, s.h.LineageStatus.Unverified = "x", "x lags" }, answer, "x lags"},
 		"another history":      {func(s *scene) { s.h.LineageStatus.Outside = "x" }, answer, "a different lineage (cluster ID): x"},
 		"newer data elsewhere": {func(s *scene) { s.h.LineageStatus.LeftOut = 3 }, answer, "server 3 has newer data"},
 		"a voter may return":   {func(s *scene) { s.mail.Gone = []int64{2} }, answer, "add --gone=3"},

@@ -51,8 +51,9 @@ func ParseGone(items []string) (Gone, error) {
 func (g Gone) ids() []int64 { return slices.Sorted(maps.Keys(g)) }
 
 // Stopped requests a recovery in the files of a server that does not run, and returns the text for the operator.
-// The recovery begins when the survivors start. All writes go through files.
-func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, files vfs.FS, dial Dial) (string, error) {
+// The recovery begins when the survivors start. All writes go through files. warn receives any warning.
+func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, files vfs.FS, dial Dial,
+	warn func(text string)) (string, error) {
 	if err := checkList(cfg, gone); err != nil {
 		return "", unchanged(err)
 	}
@@ -68,6 +69,9 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, fi
 		return "", unchanged(err)
 	}
 	if s.hasRecoveredFrom(gone) {
+		warn("if the earlier recovery was a rehearsal, wipe this server before you start it. " +
+			"Rehearsal data can win the election, and the other survivors then discard every write since. " +
+			s.describe(s.former))
 		return fmt.Sprintf("This server has already recovered without the servers %v. Nothing was changed.", gone.ids()), nil
 	}
 	former, err := s.check(gone)
@@ -229,6 +233,7 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 	lines := []string{
 		s.describe(former),
 		fmt.Sprintf("The voters %v will continue with the newest data among them, once all of them are running. Later writes are lost, and all sessions expire.", list.Voters()),
+		"Start the servers that have data before any empty ones, which could otherwise form an empty ensemble.",
 		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it (split brain).", gone.ids()),
 		"To bring them back: back up both sides, move the lost servers' version-2 directories away, have the survivors running as voters, " +
 			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",

@@ -155,6 +155,8 @@ func (e *exam) compareLineages(s *server, members []*server) {
 		e.find(failure, "lineage", s, "a second ensemble serves beside it (split brain): %s", s.rival).
 			adviseAs(splitBrain, adviceSplitBrain)
 	case isSurvivor(s), survivor >= 0 && e.hasError(nil, "lineage"):
+	case s.staysOut() && s.diag.Unverified:
+		e.reportLineage(s, "it stays out of its ensemble: "+s.diag.Outside, s.diag.Remedy)
 	case s.staysOut():
 		e.reportConflict(s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: "+s.diag.Outside, s.diag.Remedy)
 	case s.wasReplaced():
@@ -186,16 +188,50 @@ func (e *exam) compareWithMajority(s *server, own lineage.Card, members []*serve
 	if len(apart) < max(alike, 1) {
 		return
 	}
+	if s.isUnverified(apart[0]) {
+		e.reportUnverified(s, apart[0])
+		return
+	}
 	name, theirs := apart[0].String(), *apart[0].card()
 	e.reportConflict(s, "lineage (cluster ID) mismatch with "+name+": "+lineage.Conflict(own, name, theirs), lineage.RemedySteps(own, name, theirs, len(apart) > alike)...)
 }
 
+// isUnverified is descent.Check.IsUnverified, judged by the files of two members that cannot follow each other.
+func (s *server) isUnverified(other *server) bool {
+	if s.history == nil || other.history == nil {
+		return false
+	}
+	return s.card().DiffersOnlyByDoubt(other.servingCard()) && s.history.relationTo(other.history) == lineage.Unproven
+}
+
+// servingCard returns the card with the field Serving, which neither the files nor diag provide.
+func (s *server) servingCard() lineage.Card {
+	card := *s.card()
+	card.Serving = s.role() != ""
+	return card
+}
+
+func (e *exam) reportUnverified(s, other *server) {
+	if s.servingCard().Serving { // the finding belongs to the other server
+		return
+	}
+	id, _ := s.id()
+	otherID, _ := other.id()
+	text, steps := lineage.ExplainUnverified(id, *s.card(), otherID, other.servingCard())
+	e.reportLineage(s, text, steps...)
+}
+
+// reportConflict is reportLineage for steps that apply to all servers with the lineage of s.
 func (e *exam) reportConflict(s *server, problem string, steps ...string) {
 	for _, o := range e.servers {
 		if o != s && o.card() != nil && s.card() != nil && s.card().ID != "" && o.card().ID == s.card().ID && (o.mayFollow(s) || o.wasReplaced()) {
 			problem += fmt.Sprintf("; %s has the same lineage as %s, and needs the same steps", o, s)
 		}
 	}
+	e.reportLineage(s, problem, steps...)
+}
+
+func (e *exam) reportLineage(s *server, problem string, steps ...string) {
 	e.find(failure, "lineage", s, "%s", s.withNames(problem)).advise(s.withNames(strings.Join(steps, " ")))
 }
 

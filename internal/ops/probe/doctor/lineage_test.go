@@ -74,7 +74,18 @@ func TestSeededMember(t *testing.T) {
 		defer state.Close()
 		_, err = backup.WriteSnapshot(t.Context(), state.Tree, state.Zxid+100, e.Server(1).DataDir, progress.Or(nil))
 		must(t, err)
-		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch .* does not describe")
+		offline(t).finds(files(e), "error lineage .*zoo1.cfg: server.1 .* has a higher zxid .* does not describe")
+		e.Start(2, 3)
+		e.Leader()
+		const resyncOnlyIt = `Otherwise\s+resync\s+server.1\s`
+		has(t, newClinic(t, "server", "peers").finds(files(e), "error lineage .*zoo1.cfg: .* cannot be verified"), resyncOnlyIt)
+		e.Start(1)
+		e.Server(1).Log.Await(t, "resync server 1")
+		staysOut := "error lineage .*: it stays out of its ensemble: server.* does not describe its current data$"
+		has(t, newClinic(t, "server", "peers").finds(files(e), staysOut), resyncOnlyIt)
+		for _, s := range e.Servers {
+			s.Kill()
+		}
 
 		seed(other.Server(1))
 		offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch")
