@@ -123,7 +123,7 @@ func (s *store) dir(sid *int64) lineage.Dir {
 	dir, err := s.ReadLineage()
 	must(err)
 	last := s.disk.last
-	dir.Server, dir.Last, dir.Digest, dir.Eldest = sid, last.zxid, last.digest(), last.eldest()
+	dir.Server, dir.Last, dir.Digest, dir.Eldest = sid, last.zxid, last.digest(), last.eldest
 	return dir
 }
 

@@ -18,6 +18,9 @@ type txn struct {
 	id    int
 	depth int
 	data  []byte // its header, which has the id as its time
+
+	// eldest is the transaction that created the oldest znode: the first one, or with Bound.Churn the last one.
+	eldest lineage.Txn
 }
 
 // origin is what tells a transaction from all others.
@@ -33,11 +36,12 @@ type histories struct {
 	empty    *txn
 	byOrigin map[origin]*txn
 	byID     []*txn
+	churn    bool // see Bound.Churn
 }
 
-func newHistories() *histories {
+func newHistories(churn bool) *histories {
 	empty := new(txn)
-	return &histories{empty: empty, byOrigin: map[origin]*txn{}, byID: []*txn{empty}}
+	return &histories{empty: empty, byOrigin: map[origin]*txn{}, byID: []*txn{empty}, churn: churn}
 }
 
 // The places of the fields in a transaction's header.
@@ -55,6 +59,10 @@ func (h *histories) txn(o origin) *txn {
 	binary.BigEndian.PutUint64(t.data[zxidAt:], uint64(o.zxid))
 	binary.BigEndian.PutUint64(t.data[timeAt:], uint64(t.id))
 	binary.BigEndian.PutUint32(t.data[typeAt:], uint32(proto.OpSetData))
+	t.eldest = o.parent.eldest
+	if t.depth == 1 || h.churn {
+		t.eldest = lineage.Txn{Zxid: t.zxid, Time: int64(t.id)}
+	}
 	h.byOrigin[o] = t
 	h.byID = append(h.byID, t)
 	return t
@@ -89,12 +97,6 @@ func (t *txn) beyond(o *txn) (extra []*txn) {
 		extra = append(extra, t)
 	}
 	return extra
-}
-
-// eldest names the first transaction, which is taken to have created a znode that stays.
-func (t *txn) eldest() lineage.Txn {
-	first := t.at(1)
-	return lineage.Txn{Zxid: first.zxid, Time: int64(first.id)}
 }
 
 // strangerShift places plan.stranger in the writer of a transaction.

@@ -28,6 +28,7 @@ type Bound struct {
 	Inherited bool // the data was served only by plain Zab, so it has no lineage
 	Oracle    bool // there are two voters, and an oracle has let server 2 write alone; a list of one has no oracle
 	Grown     bool // server 1 was a single server, and the others are empty or have copies of its files
+	Churn     bool // every write replaces the oldest znode, so a power cut can leave a server doubted
 
 	Slips    Slips
 	Lists    [][]int64 // the voters that an edit, a reconfig or a recovery may go on with
@@ -88,7 +89,7 @@ func (n *node) path() string {
 
 // Run explores all states within a bound.
 func Run(b Bound) Result {
-	x := &search{bound: b, histories: newHistories(), lists: map[string]*quorum.Config{}, known: map[state]bool{}}
+	x := &search{bound: b, histories: newHistories(b.Churn), lists: map[string]*quorum.Config{}, known: map[state]bool{}}
 	x.judged = map[state]bool{}
 	x.result.Excused = map[string]int{}
 	x.begin()
@@ -111,7 +112,7 @@ func (x *search) add(s state, from *node, how string) {
 
 // begin adds the first states: a healthy ensemble, and what an ordinary outage leaves of it.
 func (x *search) begin() {
-	all := []int64{1, 2, 3, 4, 5}[:x.bound.Voters]
+	all := []int64{1, 2, 3, 4, 5, 6}[:x.bound.Voters]
 	x.home = x.listOf(all)
 	var empty state
 	for i := range empty.disks {

@@ -25,6 +25,8 @@ var smallBounds = []namedBound{
 	{"a single server grows", Bound{Voters: 3, Grown: true, Purges: 1}},
 	{"reconfig", Bound{Voters: 3, Reconfig: true, Slips: ChangedList, Lists: []ids{{1, 2}, {1, 2, 4}}, MaxSlips: 1}},
 	{"recover", Bound{Voters: 3, Slips: Recover, Lists: []ids{{1}}, MaxSlips: 1}},
+	{"recover with new servers", Bound{Voters: 3, Slips: Recover, Lists: []ids{{3, 4, 5}}, MaxSlips: 1, OneStart: true}},
+	{"the oldest znode changes", Bound{Voters: 3, Churn: true, Purges: 2, Quorums: true}},
 }
 
 var largeBounds = []namedBound{
@@ -47,6 +49,12 @@ var largeBounds = []namedBound{
 	{"an edit and a cut", Bound{Voters: 3, Slips: ChangedList, Lists: []ids{{1, 2, 4}}, MaxSlips: 1, Cuts: 1, OneStart: true}},
 	{"reconfig", Bound{Voters: 3, Reconfig: true, Slips: ChangedList, Lists: []ids{{1, 2}, {1, 2, 4}, {1, 2, 3, 4, 5}}, MaxSlips: 1, SlowDisks: true}},
 	{"recover", Bound{Voters: 5, Slips: Recover, Lists: []ids{{1}, {4, 5}}, MaxSlips: 1, SlowDisks: true}},
+	{"recover with new servers and a purge", Bound{
+		Voters: 3, Churn: true, Slips: Recover, Lists: []ids{{3, 4, 5}}, MaxSlips: 1, Purges: 1,
+	}},
+	{"recover three survivors after a purge", Bound{
+		Voters: 6, Churn: true, Slips: Recover, Lists: []ids{{1, 2, 3}}, MaxSlips: 1, Purges: 1, OneStart: true,
+	}},
 }
 
 func TestSmallBounds(t *testing.T) { explore(t, smallBounds) }

@@ -186,7 +186,7 @@ func (s *server) commit(t *txn) {
 }
 
 func (s *server) describeTree() {
-	eldest := s.tree.eldest()
+	eldest := s.tree.eldest
 	if s.serves() && !s.disk.plain {
 		s.queue(func() { must(s.store.DescribeTree(eldest)) })
 	}
@@ -249,7 +249,7 @@ func (s *server) saveTree(truncate *proto.Zxid) {
 	s.disk.base = s.tree.depth
 	s.r.saved(s.id, "the leader's tree")
 	if !s.disk.plain {
-		must(s.store.DescribeTree(s.tree.eldest()))
+		must(s.store.DescribeTree(s.tree.eldest))
 	}
 }
 
@@ -276,7 +276,7 @@ func (s *server) restore(x zab.Restore) {
 		tree := s.link(x.Link).tree
 		s.r.after(latency, func() {
 			s.tree = tree
-			s.step(zab.Restored{Digest: tree.digest(), Eldest: tree.eldest()})
+			s.step(zab.Restored{Digest: tree.digest(), Eldest: tree.eldest})
 		})
 		return
 	}
@@ -308,7 +308,7 @@ func (s *server) probe(p zab.Probe) zab.Probed {
 }
 
 func (s *server) lookUp(l descent.Lookup) zab.LookedUp {
-	answer := zab.LookedUp{Lookup: l, Found: []lineage.Txn{s.tree.eldest()}}
+	answer := zab.LookedUp{Lookup: l, Found: []lineage.Txn{s.tree.eldest}}
 	for _, e := range s.disk.log() {
 		t, _ := lineage.TxnOf(e.Zxid, e.Data)
 		answer.Found = append(answer.Found, t)

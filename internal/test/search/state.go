@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	maxServers = 5
+	maxServers = 6
 	maxForks   = 6
 )
 
