@@ -26,6 +26,7 @@ func readinessCommand() *cobra.Command {
 not-ready or down), mode, zxid, and any reason or warning. The command needs
 no session or whitelist entry. In a split brain, including one between an ensemble
 and its recovered successor, both leaders are reported as not ready.
+On a terminal, long reasons wrap, and details and advice follow the table.
 
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
 usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,

@@ -11,11 +11,16 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/probe/words"
 )
 
-// Status writes a line for each server.
+// Status writes a line for each server. On a terminal, it wraps the causes and moves the advice below the table.
 func Status(w io.Writer, all []words.Status, asJSON bool) error {
+	if width := terminal.Width(w); width > 0 && !asJSON {
+		_, err := io.WriteString(w, statusForTerminal(all, width))
+		return err
+	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, s := range all {
 		if !asJSON {
@@ -23,16 +28,21 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 			if s.Reason != "" && s.Warning != "" {
 				why += ". Warning: " + s.Warning
 			}
-			cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), why}
-			for i, cell := range cells {
-				cells[i] = Printable(cell)
-			}
-			fmt.Fprintln(table, strings.TrimSpace(strings.Join(cells, "\t")))
+			fmt.Fprintln(table, strings.TrimSpace(statusRow(s, why)))
 		} else if err := json.NewEncoder(w).Encode(s); err != nil {
 			return err
 		}
 	}
 	return table.Flush()
+}
+
+// statusRow returns the cells of a row, separated by tabs.
+func statusRow(s words.Status, why string) string {
+	cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), why}
+	for i, cell := range cells {
+		cells[i] = Printable(cell)
+	}
+	return strings.Join(cells, "\t")
 }
 
 // WarnOfStandalones warns if several of the servers are standalone, which is a mistake in a connect string.

@@ -16,3 +16,71 @@ func TestStatusReplacesControlCharacters(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", &out, err, want)
 	}
 }
+
+func TestStatusForTerminal(t *testing.T) {
+	notReady := func(reason, warning string) []words.Status {
+		return []words.Status{{Addr: "a:1", State: words.NotReady, Reason: reason, Warning: warning}}
+	}
+	for _, tt := range []struct {
+		name string
+		all  []words.Status
+		want string
+	}{
+		{"short rows", []words.Status{
+			{Addr: "a:1", State: words.Ready, Mode: "leader", Zxid: "0x1"},
+			{Addr: "b:1", State: words.Down, Reason: "refused"},
+		}, `
+a:1  ready  leader  0x1
+b:1  down   -       -    refused
+`},
+		{"lost quorum", notReady("too few voters answer (no quorum); server 2: it refuses connections (a; b); "+
+			`server 3: timeout. Start them; otherwise run "paddock server recover /etc/zookeeper/zoo.cfg --gone 2,3"`,
+			""), `
+a:1  not-ready  -  -  too few voters answer (no
+                      quorum)
+
+a:1:
+  - server 2: it refuses connections (a; b)
+  - server 3: timeout
+  Start them; otherwise run
+    paddock server recover /etc/zookeeper/zoo.cfg --gone 2,3
+`},
+		{"commands within sentences", notReady(`replaced. Save it with "paddock backup dir". `+
+			`If the recovery was a rehearsal or a mistake, run "paddock container recover --take-back" here`, ""), `
+a:1  not-ready  -  -  replaced
+
+a:1:
+  Save it with
+    paddock backup dir
+  If the recovery was a rehearsal or a mistake,
+  run
+    paddock container recover --take-back
+  here
+`},
+		{"semicolon in a server line", notReady("b:2888:3888;2181 differs", ""), `
+a:1  not-ready  -  -  b:2888:3888;2181 differs
+`},
+		{"warning and control characters", notReady("a\x1b[2J. b\rc", "disk\afull"), `
+a:1  not-ready  -  -  a [2J
+
+a:1:
+  b c
+  Warning: disk full
+`},
+		{"long address with a warning", []words.Status{
+			{Addr: "zk-0.zk.default.svc:2181", State: words.Ready, Warning: "the repair failed. Free some space"},
+		}, `
+zk-0.zk.default.svc:2181  ready  -  -
+  the repair failed
+
+zk-0.zk.default.svc:2181:
+  Free some space
+`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			if got := "\n" + statusForTerminal(tt.all, 50); got != tt.want {
+				t.Errorf("got:%s\nwant:%s", got, tt.want)
+			}
+		})
+	}
+}
