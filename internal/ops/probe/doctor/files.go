@@ -21,6 +21,9 @@ import (
 
 const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next start."
 
+const adviceNewMember = "If this server is new, create dataDir and write the N of its server.N line to myid. " +
+	"If it has had data, do not create dataDir. "
+
 const adviceRenamed = "If version-2 was renamed, move it back. If dataDir or dataLogDir was renamed, move it back " +
 	"or configure its new path. Do this on every affected server before you stop any. A server does not repair " +
 	"a rename: it exits when it needs a new log file, and can restart empty. If nothing was renamed: "

@@ -195,13 +195,20 @@ func TestRenamedDirectory(t *testing.T) {
 					t.Fatal("the doctor found nothing")
 				}
 				for _, f := range report.Findings {
-					if !strings.HasPrefix(f.Advice, adviceRenamed) {
+					if !strings.HasPrefix(strings.TrimPrefix(f.Advice, adviceNewMember), adviceRenamed) {
 						t.Errorf("unsafe advice for %q: %s", f.Problem, f.Advice)
 					}
 				}
 			})
 		})
 	}
+}
+
+func TestNewMemberWithoutDataDir(t *testing.T) {
+	dir := filepath.ToSlash(t.TempDir())
+	write(t, dir+"/zoo.cfg", "dataDir="+dir+"/data\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n"+
+		"server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\n")
+	has(t, offline(t).finds(dir+"/zoo.cfg", "error myid"), `\n +If this server is new, create dataDir and write`)
 }
 
 func TestEpochFiles(t *testing.T) {

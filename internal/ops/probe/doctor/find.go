@@ -79,7 +79,7 @@ func (e *exam) addFile(file string) {
 			e.reportDenied(s, "config", within(file, p.Error()), p.File)
 		case filepath.Base(p.File) == "myid" && isMissing(filepath.Dir(p.File)):
 			e.find(failure, "myid", s, "%v", p).
-				advise(adviceRenamed + "For a new server, create dataDir. " + adviceMyID)
+				advise(adviceNewMember + adviceRenamed + adviceMounts)
 		case filepath.Base(p.File) == "myid":
 			e.find(failure, "myid", s, "%v", p).advise(adviceMyID)
 		default:
