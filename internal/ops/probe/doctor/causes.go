@@ -78,7 +78,7 @@ func (e *exam) addSymptom(causes []*Finding, s *server) {
 		case kind == diag.QuorumPort:
 			f.Advice += " " + remedy + "."
 		case offersRecovery && f.kind == serverStopped && !e.isMajority(s, mayHaveData):
-			f.adviseAs(serverMayBeLost, f.Advice+" "+recovery+".")
+			f.adviseAs(serverMayBeLost, f.Advice+" "+s.withConfigFile(recovery)+".")
 		}
 	}
 }

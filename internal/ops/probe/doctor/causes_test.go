@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -98,6 +99,10 @@ func TestRecoveryIsOfferedOnlyIfTheDataMayBeLost(t *testing.T) {
 		e.Stop(3)
 		time.Sleep(time.Minute)
 		has(t, newClinic(t).finds(e.Addr(), "error server", "error server"), "permanently lost.*server recover .* --gone 2,3")
+		survivor := e.Server(1).ConfigFile()
+		command := "server recover '?" + regexp.QuoteMeta(survivor) + "'? --gone 2,3"
+		has(t, newClinic(t).finds(survivor, "error server"), command)
+		has(t, newClinic(t).finds(survivor+","+e.Addr(2, 3), "error server", "error server"), command)
 		if text := newClinic(t).finds(files(e), "error server", "error server"); strings.Contains(text, "server recover") {
 			t.Errorf("the stopped servers have their data, but got:\n%s", text)
 		}

@@ -119,6 +119,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	if err := ctx.Err(); err != nil { // the findings are then those of failed reads
 		return nil, err
 	}
+	e.fillInConfigFiles()
 	e.report.sort()
 	return &e.report, nil
 }
