@@ -115,7 +115,8 @@ func (r *run) add(ctx context.Context, waited bool) error {
 	}
 	for name := range t.top.objects {
 		if manifest.IsName(name) || manifest.IsFileName(name) {
-			return fmt.Errorf("%s is a single backup, and chains need a place of their own: name another", t.top)
+			return fmt.Errorf("%s is a single backup, made without --every or --keep-for: "+
+				"use a new directory with these flags", t.top)
 		}
 	}
 	if len(t.lines) == 0 {

@@ -150,7 +150,7 @@ func TestSingleBackupIsLeftAlone(t *testing.T) {
 	_, err := backup.ToDir(t.Context(), r.opt.Options, r.store.Path(""))
 	must(t, err)
 	_, err = r.try()
-	wantText(t, err, "is a single backup")
+	wantText(t, err, "is a single backup, made without --every or --keep-for")
 }
 
 func TestForeignFilesStay(t *testing.T) {
