@@ -113,10 +113,10 @@ func (s *shell) currentName(name string, args []string) (string, []string) {
 	case "exit":
 		return "quit", args
 	case "rmr":
-		s.warn("The command 'rmr' has been deprecated. Please use 'deleteall' instead.")
+		s.warnVerbatim("The command 'rmr' has been deprecated. Please use 'deleteall' instead.")
 		return "deleteall", args
 	case "ls2":
-		s.warn("'ls2' has been deprecated. Please use 'ls [-s] path' instead.")
+		s.warnVerbatim("'ls2' has been deprecated. Please use 'ls [-s] path' instead.")
 		return "ls", append([]string{"-s"}, args...)
 	}
 	return name, args

@@ -100,13 +100,13 @@ func (s *shell) printHelp(c *command) error {
 	if pairs != nil {
 		lines = append(lines, "Long options: "+strings.Join(pairs, ", ")+".")
 	}
-	return s.answer(helpJSON(*c), lines...)
+	return s.answer(helpJSON(*c), s.wrap(s.out, strings.Join(lines, "\n")))
 }
 
 // describe follows the syntax of a command with its meaning. That goes to stderr, because scripts read the syntax.
 func (s *shell) describe(c *command) {
 	if !s.json {
-		fmt.Fprintln(s.err, Description(c.name))
+		fmt.Fprintln(s.err, s.wrap(s.err, Description(c.name)))
 	}
 }
 
@@ -135,7 +135,7 @@ func runHelp(_ context.Context, s *shell, a *arguments) error {
 		return s.withAdvice(badf("Command not found: %s", a.word(0)), commandAdvice(a.word(0)))
 	}
 	defer s.describe(cmd)
-	return s.answer(helpJSON(*cmd), cmd.forms()...)
+	return s.answer(helpJSON(*cmd), s.wrap(s.out, strings.Join(cmd.forms(), "\n")))
 }
 
 func runVersion(_ context.Context, s *shell, _ *arguments) error {

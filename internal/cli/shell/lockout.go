@@ -117,7 +117,8 @@ func (c *aclCheck) confirm(ctx context.Context) error {
 	}
 	c.s.warn("warning: this ACL locks you out of %s: with your present logins you cannot change the ACL again.", c.closed)
 	if !c.s.ask(ctx, "Write the ACL anyway? [y/N] ") {
-		return badf("Nothing was written. To keep access, log in with `addauth` or -auth, and add the entry auth::cdrwa.")
+		const advice = "To keep access, log in with `addauth` or -auth, and add the entry auth::cdrwa."
+		return badf("%s", c.s.wrap(c.s.err, "Nothing was written. "+advice))
 	}
 	return nil
 }

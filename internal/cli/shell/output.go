@@ -87,8 +87,21 @@ func (s *shell) progress() progress.Reporter {
 	return terminal.NewProgress(s.err.w)
 }
 
+// wrap breaks text at spaces if it is for a person who reads o on a terminal.
+func (s *shell) wrap(o *output, text string) string {
+	if s.json {
+		return text
+	}
+	return terminal.Wrap(text, terminal.Width(o.w))
+}
+
 // warn prints a remark to stderr.
 func (s *shell) warn(format string, args ...any) {
+	s.warnVerbatim("%s", s.wrap(s.err, fmt.Sprintf(format, args...)))
+}
+
+// warnVerbatim is like warn, but never wraps. Scripts may match zkCli's lines even on a terminal.
+func (s *shell) warnVerbatim(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if s.json {
 		writeJSON(s.err, object{"warning": text})

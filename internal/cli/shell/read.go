@@ -22,7 +22,7 @@ func (s *shell) oldWatch(cmd *command, a *arguments) {
 	if len(a.words) != 2 || strings.HasPrefix(a.words[1], "/") {
 		return
 	}
-	s.warn("'%s path [watch]' has been deprecated. Please use '%s' instead.", cmd.name, cmd.synopsis())
+	s.warnVerbatim("'%s path [watch]' has been deprecated. Please use '%s' instead.", cmd.name, cmd.synopsis())
 	a.words = a.words[:1]
 	if s.fromStdin {
 		a.values['w'] = ""
@@ -184,7 +184,7 @@ func runStat(ctx context.Context, s *shell, a *arguments) error {
 	case !ok && watch == nil:
 		return &zk.Error{Op: "exists", Path: path, Code: zk.ErrNoNode}
 	case !ok:
-		s.warn("Node does not exist: %s", path)
+		s.warnVerbatim("Node does not exist: %s", path)
 	case s.json:
 		writeJSON(s.out, znode.JSON{Path: path, Stat: znode.StatOf(stat)})
 	default:
@@ -211,7 +211,7 @@ func runAllChildrenNumber(ctx context.Context, s *shell, a *arguments) error {
 
 func runEphemerals(ctx context.Context, s *shell, a *arguments) error {
 	if prefix := a.word(0); prefix != "" && prefix[0] != '/' {
-		s.warn("Path must start with / character") // zkCli fails here, but scripts may rely on the empty list
+		s.warnVerbatim("Path must start with / character") // zkCli fails here, but scripts may rely on the empty list
 	}
 	paths, err := s.c.GetEphemerals(ctx, a.word(0))
 	if err != nil {

@@ -57,7 +57,7 @@ func (s *shell) withAdvice(err error, advice string) error {
 	if advice == "" || s.json {
 		return err
 	}
-	return fmt.Errorf("%w\n%s", err, advice)
+	return fmt.Errorf("%w\n%s", err, s.wrap(s.err, advice))
 }
 
 // unknownCommand returns the error for a name that is no command.
@@ -136,6 +136,9 @@ func (s *shell) explainFlag(err error) error {
 	}
 	if name == "-?" {
 		return flag.ErrHelp
+	}
+	if name == "-endpoints" { // etcdctl's name for it
+		return s.withAdvice(err, "Did you mean -server?")
 	}
 	if nearest := typo.Nearest(name, shellFlags()); nearest != "" {
 		return s.withAdvice(err, fmt.Sprintf("Did you mean %s?", nearest))

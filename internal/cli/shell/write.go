@@ -53,8 +53,8 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	}
 	var err error
 	if len(a.words) > 2 {
-		if acl, err = parseACL(a.words[2], s.warn); err != nil {
-			s.warn("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
+		if acl, err = parseACL(a.words[2], s.warnVerbatim); err != nil {
+			s.warnVerbatim("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
 			if strings.Count(a.words[2], ":") < 2 {
 				return hintError{err, "The argument after the data is taken for an ACL. " + quoteHint}
 			}
@@ -139,7 +139,7 @@ func runDelete(ctx context.Context, s *shell, a *arguments) error {
 	}
 	if len(a.words) > 1 {
 		// zkCli takes the same form, warns and then deletes any version.
-		s.warn("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
+		s.warnVerbatim("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
 		n, err := strconv.ParseInt(a.words[1], 10, 32)
 		if err != nil || a.has('v') {
 			return errUsage
@@ -175,7 +175,7 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	acl, err := parseACL(a.word(1), s.warn)
+	acl, err := parseACL(a.word(1), s.warnVerbatim)
 	if err != nil {
 		return err
 	}
