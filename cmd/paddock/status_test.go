@@ -43,7 +43,7 @@ func TestStatusOfServers(t *testing.T) {
 		{"TLS without the authority", []string{keys, single}, 1, `.* down .*TLS: .*\n`},
 		{"several", []string{e.Addr(1, 2), single}, 1, e.Addr(1) + ` +not-ready .*\n` + e.Addr(2) + ` +down .*\n` + ready},
 		{"two standalone servers", []string{single, second}, 0, ready + `.* ready .*\npaddock: warning: .*` + second + `\n`},
-		{"silent", []string{"--timeout=300ms", silent.Addr().String()}, 1, `.* down .*(no response within 300ms|timeout)\n`},
+		{"silent", []string{"--timeout=300ms", silent.Addr().String()}, 1, `.* down .*(no response within 300ms .*|timeout)\n`},
 		{"wait times out", []string{"--wait=300ms", e.Addr(1)}, 1, `.* not-ready .*\n`},
 		{"bad wait", []string{"--wait=soon", single}, 2, `paddock: .*\n`},
 		{"bad address", []string{"127.0.0.1:port"}, 2, `paddock: .*\n`},

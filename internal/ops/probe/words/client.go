@@ -24,6 +24,9 @@ var (
 	ErrNotServer  = errors.New("no response to srvr: this is not a client port, or it requires TLS, or it has too many connections")
 )
 
+// errTimeout means that the connection was accepted, but the response did not arrive in time.
+var errTimeout = errors.New("no response")
+
 const notAllowed = " is not executed because it is not in the whitelist."
 
 // maxAnswer limits an answer, in bytes. Only tests change it.
@@ -62,7 +65,7 @@ func (c Client) Ask(ctx context.Context, addr, word string) (string, error) {
 	}
 	switch text := string(b); {
 	case err != nil && ctx.Err() == context.DeadlineExceeded:
-		return "", fmt.Errorf("%s: no response within %v", addr, c.Timeout)
+		return "", fmt.Errorf("%s: %w within %v", addr, errTimeout, c.Timeout)
 	case err != nil && text == "":
 		return "", fmt.Errorf("%s: %w", addr, err)
 	case len(text) == maxAnswer:

@@ -51,6 +51,9 @@ func (c Client) whyDown(ctx context.Context, addr string, err error) string {
 	if atLimit {
 		return AtLimit
 	}
+	if errors.Is(err, errTimeout) { // an HTTP port waits for the rest of the request
+		return err.Error() + " (the server is stalled, or this is not its client port)"
+	}
 	return err.Error()
 }
 

@@ -125,7 +125,8 @@ func TestStatus(t *testing.T) {
 		{"says why it does not serve", answers{"srvr": notServing, "redy": "not ready: replaced\n", "lnge": "Warning: full\n"},
 			Status{"a:1", NotReady, "", "", "it is not serving requests: replaced", "full"}},
 		{"other protocol", answers{"srvr": "HTTP/1.1 400 Bad Request\r\n"}, Status{"a:1", Down, "", "", ErrNotServer.Error(), ""}},
-		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "", "a:1: no response within 1m0s", ""}},
+		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "",
+			"a:1: no response within 1m0s (the server is stalled, or this is not its client port)", ""}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			if got := tt.answers.client(t).Status(t.Context(), []string{"a:1"}); got[0] != tt.want {
