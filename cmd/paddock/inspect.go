@@ -20,9 +20,7 @@ import (
 	"paddock/internal/ops/history/past"
 )
 
-const sourceHelp = `A SOURCE is a file, a zoo.cfg, a data directory, DATADIR,DATALOGDIR or a backup. It can be in use.
-` + momentHelp + `
-The exit status is 1 if verify finds corruption or compare finds a difference, and 2 on error.`
+const sourceHelp = "A SOURCE is a file, a zoo.cfg, a data directory, DATADIR,DATALOGDIR or a backup. It can be in use."
 
 func logCommand() *cobra.Command {
 	return commandGroup("log", "read, check and repair transaction logs",
@@ -159,7 +157,7 @@ func verifier[C any](verify func(context.Context, *past.Files) ([]C, error), pri
 func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFunc, flags ...inspectFlags) *cobra.Command {
 	var in inspection
 	cmd := &cobra.Command{
-		Use: use, Short: short, Long: short + "\n\n" + sourceHelp,
+		Use: use, Short: short,
 		Args: func(cmd *cobra.Command, given []string) error {
 			switch in.from = append(in.from, given...); {
 			case args(cmd, in.from) != nil:
@@ -191,11 +189,35 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFun
 		},
 	}
 	cmd.Flags().BoolVar(&in.json, "json", false, "print one JSON object per line")
-	cmd.Flags().StringArrayVar(&in.from, "from", nil, "read this `SOURCE`, as if it were the first argument")
+	operand := strings.TrimSuffix(strings.Fields(use)[1], "...")
+	cmd.Flags().StringArrayVar(&in.from, "from", nil, "read this `"+operand+"`, as if it were the first argument")
 	for _, add := range flags {
 		add(cmd, &in)
 	}
+	cmd.Long = inspectHelp(cmd, operand)
 	return cmd
+}
+
+// inspectHelp explains only the arguments and exit statuses that cmd has.
+func inspectHelp(cmd *cobra.Command, operand string) string {
+	lines := []string{cmd.Short, ""}
+	if operand == "FILE" {
+		lines = append(lines, "The input FILE is a single transaction log. It is not modified.")
+	} else {
+		lines = append(lines, sourceHelp)
+	}
+	if cmd.Flags().Lookup("at") != nil || cmd.Flags().Lookup("since") != nil {
+		lines = append(lines, momentHelp)
+	}
+	switch cmd.Name() {
+	case "verify":
+		lines = append(lines, "The exit status is 1 if the files are corrupt, and 2 on error.")
+	case "compare":
+		lines = append(lines, "The exit status is 1 if the sources differ, and 2 on error.")
+	default:
+		lines = append(lines, "The exit status is 2 on error.")
+	}
+	return strings.Join(lines, "\n")
 }
 
 func (in *inspection) open(name string) (*past.Files, error) {

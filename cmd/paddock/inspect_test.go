@@ -259,3 +259,20 @@ func TestAnotherKindOfFile(t *testing.T) {
 		}
 	}
 }
+
+func TestInspectHelpHasOnlyWhatApplies(t *testing.T) {
+	for _, tt := range []struct{ command, want, unwanted string }{
+		{"log chop", "single transaction log", "data directory"},
+		{"log chop", "POINT is", "status is 1"},
+		{"log verify", "1 if the files are corrupt", "POINT"},
+		{"log print", "POINT is", "status is 1"},
+		{"snapshot compare", "1 if the sources differ", "corrupt"},
+		{"snapshot repair", "A SOURCE is", "POINT"},
+	} {
+		cmd, _, err := root().Find(strings.Fields(tt.command))
+		must(t, err)
+		if !strings.Contains(cmd.Long, tt.want) || strings.Contains(cmd.Long, tt.unwanted) {
+			t.Errorf("%s: want %q and no %q in:\n%s", tt.command, tt.want, tt.unwanted, cmd.Long)
+		}
+	}
+}
