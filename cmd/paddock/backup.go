@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -150,6 +151,9 @@ func (b *backupFlags) openSource(ctx context.Context) (*past.Files, error) {
 	case b.server != "" || b.usesDefault:
 		addr := cmp.Or(b.server, dial.DefaultServer)
 		files, err := openDefaultFiles(ctx, addr, &b.settings)
+		if errors.Is(err, fs.ErrNotExist) && !b.usesDefault {
+			return nil, fmt.Errorf("cannot find the data directory of the server at %s\n%s", addr, fromAdvice())
+		}
 		if err == nil && !b.usesDefault {
 			err = useDefaultDir(ctx, files.DataDir, addr)
 			b.usesDefault = err == nil
@@ -250,6 +254,9 @@ func announceNewDestination(to string) {
 	if errors.Is(err, fs.ErrNotExist) {
 		dir, _ := filepath.Abs(to)
 		fmt.Fprintln(os.Stderr, "paddock: creating the backup directory", cmp.Or(dir, to))
+		if slices.Contains([]string{".tar", ".tgz", ".gz"}, filepath.Ext(to)) {
+			fmt.Fprintln(os.Stderr, "paddock: for an archive, use - as the destination: paddock backup - > FILE")
+		}
 	}
 }
 

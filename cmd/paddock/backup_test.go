@@ -93,6 +93,17 @@ func TestBackupNamesANewDestinationOnlyOnATerminal(t *testing.T) {
 	}
 }
 
+func TestBackupToAnArchiveNameGetsAHint(t *testing.T) {
+	t.Parallel()
+	from := dataWithZnodes(t, 1)
+	for name, want := range map[string]bool{"x.tar": true, "x.tar.gz": true, "x": false} {
+		out := outputOnTerminal(t, paddock("backup", filepath.Join(t.TempDir(), name), "--from", from))
+		if strings.Contains(out, "paddock backup - >") != want {
+			t.Errorf("%s: %q", name, out)
+		}
+	}
+}
+
 // outputOnTerminal runs cmd, which must succeed, and returns what it printed on its terminal.
 func outputOnTerminal(t *testing.T, cmd *exec.Cmd) string {
 	t.Helper()

@@ -169,7 +169,7 @@ func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
 	s, err := findLocalServer()
 	switch {
 	case errors.Is(err, local.ErrSeveral) && closed:
-		return fmt.Errorf("name the server with --server and --from: %w", err)
+		return fmt.Errorf("%w\nSpecify the server with --server and --from", err)
 	case closed && (err != nil || hasPlainServerBeside(s)): // a plain server may start later
 		return nil
 	case errors.Is(err, local.ErrSeveral):

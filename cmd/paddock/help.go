@@ -82,10 +82,20 @@ func explainUsage(err error, cmd *cobra.Command, args []string) error {
 	return explainArgument(err, cmd)
 }
 
+// etcdHints point from etcdctl's commands to their equivalents.
+var etcdHints = map[string]string{
+	"paddock put":           "To write a znode, use paddock cli create or paddock cli set.",
+	"paddock member":        "To list the members, use paddock cli config.",
+	"paddock snapshot save": "To back up a server, use paddock backup.",
+}
+
 // unknownCommand returns the error for a word that is no subcommand of parent.
 func unknownCommand(parent *cobra.Command, word string) error {
 	if hint := commandHint(word); hint != "" && !parent.HasParent() {
 		return fmt.Errorf("unknown command %q; %s", word, hint)
+	}
+	if hint := etcdHints[parent.CommandPath()+" "+word]; hint != "" {
+		return fmt.Errorf("unknown command %q for %q\n%s", word, parent.CommandPath(), hint)
 	}
 	hint := parent.CommandPath() + " --help lists the commands."
 	if nearest := nearestCommand(parent, word); nearest != "" {

@@ -48,7 +48,7 @@ func useLocalServer(ctx context.Context, flags string) (*local.Server, error) {
 		err = fmt.Errorf("%w:\n  %s\n  a stopped one in %s", local.ErrSeveral, s, config.DefaultDataDir(os.Getenv))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("name the server with %s: %w", flags, err)
+		return nil, fmt.Errorf("%w\nSpecify the server with %s", err, flags)
 	}
 	announceLocalServer(s)
 	return s, nil

@@ -77,6 +77,9 @@ The exit status is 1 if the restore fails or is canceled, and 2 for a usage erro
 }
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 && !cmd.Flags().Changed("from") {
+		return fmt.Errorf("unexpected argument %q; pass the backup with --from\nusage: %s", args[0], cmd.UseLine())
+	}
 	if len(args) > 0 {
 		return fmt.Errorf("unexpected argument %q; does a flag lack its value?\nusage: %s", args[0], cmd.UseLine())
 	}

@@ -130,7 +130,12 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	w.namedSource = cmd.Flags().Changed("from")
 	switch f := cmd.Flags(); {
 	case f.Changed("from") != f.Changed("server"): // a default could mix the data of two servers
-		return errors.New("give both --from (the files to read) and --server (the server to write to)")
+		missing := []string{"--from", "zoo.cfg"}
+		if w.namedSource {
+			missing = []string{"--server", "HOST:PORT"}
+		}
+		const advice = "give both --from (the files to read) and --server (the server to write to)"
+		return fmt.Errorf("%s, for example:\n  %s", advice, exampleCommand(os.Args[1:], missing...))
 	case w.interactive && f.Lookup("from").Value.String() == "-":
 		return errInputTaken
 	case w.options.MaxRaise < 1 || w.options.MaxRequest < 1:
