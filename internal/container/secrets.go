@@ -31,7 +31,7 @@ func ReadSecretsJob(environ []string) (*SecretsJob, error) {
 		return nil, fmt.Errorf("PADDOCK_SECRETS: %w", err)
 	}
 	if job.api == nil {
-		return nil, errors.New("this is no pod with a token in /record")
+		return nil, errors.New("no Kubernetes service account token found in /record")
 	}
 	return job, nil
 }
