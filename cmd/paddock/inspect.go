@@ -189,19 +189,18 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFun
 		},
 	}
 	cmd.Flags().BoolVar(&in.json, "json", false, "print one JSON object per line")
-	operand := strings.TrimSuffix(strings.Fields(use)[1], "...")
-	cmd.Flags().StringArrayVar(&in.from, "from", nil, "read this `"+operand+"`, as if it were the first argument")
+	cmd.Flags().StringArrayVar(&in.from, "from", nil, "read this `SOURCE`, as if it were the first argument")
 	for _, add := range flags {
 		add(cmd, &in)
 	}
-	cmd.Long = inspectHelp(cmd, operand)
+	cmd.Long = inspectHelp(cmd)
 	return cmd
 }
 
 // inspectHelp explains only the arguments and exit statuses that cmd has.
-func inspectHelp(cmd *cobra.Command, operand string) string {
+func inspectHelp(cmd *cobra.Command) string {
 	lines := []string{cmd.Short, ""}
-	if operand == "FILE" {
+	if !strings.Contains(cmd.Use, "SOURCE") {
 		lines = append(lines, "The input FILE is a single transaction log. It is not modified.")
 	} else {
 		lines = append(lines, sourceHelp)
