@@ -15,6 +15,7 @@ type ConnectRequest struct {
 	OldClient       bool // the readOnly byte was left out (clients before 3.4, go-zookeeper/zk)
 }
 
+// Fields implements [jute.Record].
 func (r *ConnectRequest) Fields(c *jute.Coder) {
 	c.Int(&r.ProtocolVersion)
 	c.Long(&r.LastZxidSeen)
@@ -35,6 +36,7 @@ type ConnectResponse struct {
 	OldClient       bool // leave the readOnly byte out
 }
 
+// Fields implements [jute.Record].
 func (r *ConnectResponse) Fields(c *jute.Coder) {
 	c.Int(&r.ProtocolVersion)
 	c.Int(&r.TimeOut)
@@ -59,6 +61,7 @@ type RequestHeader struct {
 	Type OpCode
 }
 
+// Fields implements [jute.Record].
 func (r *RequestHeader) Fields(c *jute.Coder) {
 	c.Int(&r.Xid)
 	c.Int((*int32)(&r.Type))
@@ -71,6 +74,7 @@ type ReplyHeader struct {
 	Err  Code
 }
 
+// Fields implements [jute.Record].
 func (r *ReplyHeader) Fields(c *jute.Coder) {
 	c.Int(&r.Xid)
 	c.Long((*int64)(&r.Zxid))
@@ -84,6 +88,7 @@ type WatcherEvent struct {
 	Path  string
 }
 
+// Fields implements [jute.Record].
 func (r *WatcherEvent) Fields(c *jute.Coder) {
 	c.Int((*int32)(&r.Type))
 	c.Int(&r.State)
@@ -97,6 +102,7 @@ type Auth struct {
 	Auth   []byte
 }
 
+// Fields implements [jute.Record].
 func (r *Auth) Fields(c *jute.Coder) {
 	c.Int(&r.Type)
 	c.String(&r.Scheme)
@@ -106,4 +112,5 @@ func (r *Auth) Fields(c *jute.Coder) {
 // SASLToken is the request and the response of sasl.
 type SASLToken struct{ Token []byte }
 
+// Fields implements [jute.Record].
 func (r *SASLToken) Fields(c *jute.Coder) { c.Buffer(&r.Token) }

@@ -14,7 +14,7 @@ import (
 )
 
 // Zxid numbers a transaction: the leader's epoch in the high 32 bits, a counter
-// in the low 32. A standalone server stays in epoch 0.
+// in the low 32. A new standalone server starts in epoch 0.
 type Zxid int64
 
 // NewZxid returns the zxid with the given epoch and counter.

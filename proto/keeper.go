@@ -62,20 +62,22 @@ const (
 	ListEphemeral  byte = 2
 )
 
-// FilteredList is the request of filteredList. Its response is a [NamesStat].
+// FilteredList is ClickHouse Keeper's request to list all, only persistent or only ephemeral
+// children. Its response is a [NamesStat].
 type FilteredList struct {
 	Path  string
 	Watch bool
 	Kind  byte // ListAll, ListPersistent or ListEphemeral
 }
 
+// Fields implements [jute.Record].
 func (r *FilteredList) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Bool(&r.Watch)
 	c.Byte(&r.Kind)
 }
 
-// ListWithStats is the request of listWithStats.
+// ListWithStats is ClickHouse Keeper's request to list children with their stats or data.
 type ListWithStats struct {
 	Path     string
 	Watch    bool
@@ -84,6 +86,7 @@ type ListWithStats struct {
 	WithData bool
 }
 
+// Fields implements [jute.Record].
 func (r *ListWithStats) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Bool(&r.Watch)
@@ -101,6 +104,7 @@ type NamesStats struct {
 	Data  [][]byte
 }
 
+// Fields implements [jute.Record].
 func (r *NamesStats) Fields(c *jute.Coder) {
 	c.Strings(&r.Names)
 	r.Stat.Fields(c)
@@ -115,6 +119,7 @@ type PathLimit struct {
 	Limit uint32 // the most znodes to remove or to list; 0 allows none
 }
 
+// Fields implements [jute.Record].
 func (r *PathLimit) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	limit := int32(r.Limit)
@@ -131,6 +136,7 @@ type CheckStat struct {
 	Stat    Stat
 }
 
+// Fields implements [jute.Record].
 func (r *CheckStat) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Int(&r.Version)

@@ -11,6 +11,7 @@ type ACL struct {
 	ID     string
 }
 
+// Fields implements [jute.Record].
 func (a *ACL) Fields(c *jute.Coder) {
 	c.Int(&a.Perms)
 	c.String(&a.Scheme)
@@ -38,6 +39,7 @@ type Stat struct {
 	Pzxid          Zxid
 }
 
+// Fields implements [jute.Record].
 func (s *Stat) Fields(c *jute.Coder) {
 	c.Long((*int64)(&s.Czxid))
 	c.Long((*int64)(&s.Mzxid))
@@ -66,6 +68,7 @@ type StatPersisted struct {
 	Pzxid          Zxid
 }
 
+// Fields implements [jute.Record].
 func (s *StatPersisted) Fields(c *jute.Coder) {
 	c.Long((*int64)(&s.Czxid))
 	c.Long((*int64)(&s.Mzxid))
@@ -86,6 +89,7 @@ type Create struct {
 	Flags int32
 }
 
+// Fields implements [jute.Record].
 func (r *Create) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Buffer(&r.Data)
@@ -102,6 +106,7 @@ type CreateTTL struct {
 	TTL   int64 // ms
 }
 
+// Fields implements [jute.Record].
 func (r *CreateTTL) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Buffer(&r.Data)
@@ -116,6 +121,7 @@ type PathVersion struct {
 	Version int32 // -1 accepts any
 }
 
+// Fields implements [jute.Record].
 func (r *PathVersion) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Int(&r.Version)
@@ -127,6 +133,7 @@ type PathWatch struct {
 	Watch bool
 }
 
+// Fields implements [jute.Record].
 func (r *PathWatch) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Bool(&r.Watch)
@@ -136,6 +143,7 @@ func (r *PathWatch) Fields(c *jute.Coder) {
 // prefix) and getAllChildrenNumber, and the response of create and sync.
 type Path struct{ Path string }
 
+// Fields implements [jute.Record].
 func (r *Path) Fields(c *jute.Coder) { c.String(&r.Path) }
 
 // SetData is the request of setData.
@@ -145,6 +153,7 @@ type SetData struct {
 	Version int32
 }
 
+// Fields implements [jute.Record].
 func (r *SetData) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Buffer(&r.Data)
@@ -158,6 +167,7 @@ type SetACL struct {
 	Version int32 // of the ACL
 }
 
+// Fields implements [jute.Record].
 func (r *SetACL) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	ACLs(c, &r.ACL)
@@ -170,6 +180,7 @@ type Reconfig struct {
 	CurConfigID                  int64 // -1 accepts any
 }
 
+// Fields implements [jute.Record].
 func (r *Reconfig) Fields(c *jute.Coder) {
 	c.String(&r.Joining)
 	c.String(&r.Leaving)
@@ -184,6 +195,7 @@ type PathType struct {
 	Type int32
 }
 
+// Fields implements [jute.Record].
 func (r *PathType) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	c.Int(&r.Type)
@@ -200,6 +212,7 @@ type SetWatches struct {
 	WithPersistent bool // setWatches2: the record includes the last two lists
 }
 
+// Fields implements [jute.Record].
 func (r *SetWatches) Fields(c *jute.Coder) {
 	c.Long(&r.RelativeZxid)
 	c.Strings(&r.Data)
@@ -217,6 +230,7 @@ type PathStat struct {
 	Stat Stat
 }
 
+// Fields implements [jute.Record].
 func (r *PathStat) Fields(c *jute.Coder) {
 	c.String(&r.Path)
 	r.Stat.Fields(c)
@@ -228,6 +242,7 @@ type DataStat struct {
 	Stat Stat
 }
 
+// Fields implements [jute.Record].
 func (r *DataStat) Fields(c *jute.Coder) {
 	c.Buffer(&r.Data)
 	r.Stat.Fields(c)
@@ -239,6 +254,7 @@ type ACLStat struct {
 	Stat Stat
 }
 
+// Fields implements [jute.Record].
 func (r *ACLStat) Fields(c *jute.Coder) {
 	ACLs(c, &r.ACL)
 	r.Stat.Fields(c)
@@ -247,6 +263,7 @@ func (r *ACLStat) Fields(c *jute.Coder) {
 // Names is the response of getChildren and getEphemerals.
 type Names struct{ Names []string }
 
+// Fields implements [jute.Record].
 func (r *Names) Fields(c *jute.Coder) { c.Strings(&r.Names) }
 
 // NamesStat is the response of getChildren2.
@@ -255,6 +272,7 @@ type NamesStat struct {
 	Stat  Stat
 }
 
+// Fields implements [jute.Record].
 func (r *NamesStat) Fields(c *jute.Coder) {
 	c.Strings(&r.Names)
 	r.Stat.Fields(c)
@@ -264,11 +282,13 @@ func (r *NamesStat) Fields(c *jute.Coder) {
 // a failed sub-operation.
 type Number struct{ N int32 }
 
+// Fields implements [jute.Record].
 func (r *Number) Fields(c *jute.Coder) { c.Int(&r.N) }
 
 // ClientInfo is one identity of a connection.
 type ClientInfo struct{ Scheme, User string }
 
+// Fields implements [jute.Record].
 func (r *ClientInfo) Fields(c *jute.Coder) {
 	c.String(&r.Scheme)
 	c.String(&r.User)
@@ -277,6 +297,7 @@ func (r *ClientInfo) Fields(c *jute.Coder) {
 // WhoAmI is the response of whoAmI.
 type WhoAmI struct{ IDs []ClientInfo }
 
+// Fields implements [jute.Record].
 func (r *WhoAmI) Fields(c *jute.Coder) {
 	jute.Vector(c, &r.IDs, 8, func(c *jute.Coder, i *ClientInfo) { i.Fields(c) })
 }
@@ -288,6 +309,7 @@ type MultiHeader struct {
 	Err  Code
 }
 
+// Fields implements [jute.Record].
 func (r *MultiHeader) Fields(c *jute.Coder) {
 	c.Int((*int32)(&r.Type))
 	c.Bool(&r.Done)

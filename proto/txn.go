@@ -43,6 +43,7 @@ type CreateTxn struct {
 	ParentCversion int32
 }
 
+// Fields implements [jute.Record].
 func (t *CreateTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	c.Buffer(&t.Data)
@@ -70,6 +71,7 @@ type CreateContainerTxn struct {
 	ParentCversion int32
 }
 
+// Fields implements [jute.Record].
 func (t *CreateContainerTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	c.Buffer(&t.Data)
@@ -86,6 +88,7 @@ type CreateTTLTxn struct {
 	TTL            int64 // ms
 }
 
+// Fields implements [jute.Record].
 func (t *CreateTTLTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	c.Buffer(&t.Data)
@@ -97,6 +100,7 @@ func (t *CreateTTLTxn) Fields(c *jute.Coder) {
 // DeleteTxn is the body of delete and deleteContainer.
 type DeleteTxn struct{ Path string }
 
+// Fields implements [jute.Record].
 func (t *DeleteTxn) Fields(c *jute.Coder) { c.String(&t.Path) }
 
 // SetDataTxn is the body of setData and reconfig. Version is the new version.
@@ -106,6 +110,7 @@ type SetDataTxn struct {
 	Version int32
 }
 
+// Fields implements [jute.Record].
 func (t *SetDataTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	c.Buffer(&t.Data)
@@ -119,6 +124,7 @@ type SetACLTxn struct {
 	Version int32
 }
 
+// Fields implements [jute.Record].
 func (t *SetACLTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	ACLs(c, &t.ACL)
@@ -131,6 +137,7 @@ type CheckTxn struct {
 	Version int32
 }
 
+// Fields implements [jute.Record].
 func (t *CheckTxn) Fields(c *jute.Coder) {
 	c.String(&t.Path)
 	c.Int(&t.Version)
@@ -139,17 +146,20 @@ func (t *CheckTxn) Fields(c *jute.Coder) {
 // ErrorTxn is the body of the transaction for a failed write.
 type ErrorTxn struct{ Err Code }
 
+// Fields implements [jute.Record].
 func (t *ErrorTxn) Fields(c *jute.Coder) { c.Int((*int32)(&t.Err)) }
 
 // CreateSessionTxn is the body of createSession.
 type CreateSessionTxn struct{ TimeOut int32 }
 
+// Fields implements [jute.Record].
 func (t *CreateSessionTxn) Fields(c *jute.Coder) { c.Int(&t.TimeOut) }
 
 // CloseSessionTxn is the body of closeSession. It lists the ephemeral znodes to
 // delete.
 type CloseSessionTxn struct{ Paths []string }
 
+// Fields implements [jute.Record].
 func (t *CloseSessionTxn) Fields(c *jute.Coder) { c.Strings(&t.Paths) }
 
 // SubTxn is one operation of a multi.
@@ -172,6 +182,7 @@ func (t *MultiTxn) Failed() bool {
 	return false
 }
 
+// Fields implements [jute.Record].
 func (t *MultiTxn) Fields(c *jute.Coder) {
 	jute.Vector(c, &t.Ops, 8, func(c *jute.Coder, s *SubTxn) {
 		c.Int((*int32)(&s.Type))

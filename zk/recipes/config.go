@@ -70,7 +70,7 @@ func (cfg *Config[T]) Get() T { return cfg.state.Load().value }
 // is invalid, or updates are interrupted (see [Cache.Err]).
 func (cfg *Config[T]) Err() error { return errors.Join(cfg.state.Load().err, cfg.cache.Err()) }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the Config has stopped.
 func (cfg *Config[T]) Done() <-chan struct{} { return cfg.cache.Done() }
 
 // Close stops watching the znode.

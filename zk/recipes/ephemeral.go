@@ -95,7 +95,7 @@ func (n *EphemeralNode) Set(ctx context.Context, data []byte) error {
 // explains why the znode may be missing.
 func (n *EphemeralNode) Err() error { return n.task.lastErr() }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the EphemeralNode has stopped.
 func (n *EphemeralNode) Done() <-chan struct{} { return n.task.done }
 
 // Close stops maintaining the znode and deletes it. If ctx is done first, Close returns

@@ -100,7 +100,7 @@ func (g *Group) Err() error {
 	return nil
 }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the Group has stopped.
 func (g *Group) Done() <-chan struct{} { return g.cache.Done() }
 
 // Close stops watching the group.

@@ -60,7 +60,7 @@ func (w *LeaderWatcher) first() (Node, bool) {
 // Err is like [Cache.Err].
 func (w *LeaderWatcher) Err() error { return w.cache.Err() }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the LeaderWatcher has stopped.
 func (w *LeaderWatcher) Done() <-chan struct{} { return w.cache.Done() }
 
 // Close stops watching the election.

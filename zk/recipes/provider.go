@@ -117,7 +117,7 @@ func (p *Provider) Instances() []Instance {
 // Err is like [Cache.Err].
 func (p *Provider) Err() error { return p.cache.Err() }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the Provider has stopped.
 func (p *Provider) Done() <-chan struct{} { return p.cache.Done() }
 
 // Close stops watching the service.

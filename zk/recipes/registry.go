@@ -146,7 +146,7 @@ func (reg *Registration) Update(ctx context.Context, in Instance) error {
 // error that explains why the instance may be missing from the registry.
 func (reg *Registration) Err() error { return reg.node.Err() }
 
-// Done is like [Cache.Done].
+// Done returns a channel that is closed when the Registration has stopped.
 func (reg *Registration) Done() <-chan struct{} { return reg.node.Done() }
 
 // Close removes the instance from the registry. If ctx is done first, Close returns the
