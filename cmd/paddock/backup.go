@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -277,9 +278,10 @@ func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srv
 		return words.Srvr{}, "", backup.ErrNoAddress
 	}
 	c := words.Client{TLS: secure, Timeout: 10 * time.Second}
-	anyHost := addr[0] == ':'
+	host, port, _ := net.SplitHostPort(addr)
+	anyHost := port != "" && host == "" || b.server == "" && net.ParseIP(host).IsUnspecified()
 	if anyHost {
-		addr = "localhost" + addr
+		addr = net.JoinHostPort("localhost", port)
 	}
 	srvr, err := c.Srvr(ctx, addr)
 	if cfg := files.Config; anyHost && cfg != nil && errors.As(err, new(*tls.CertificateVerificationError)) {

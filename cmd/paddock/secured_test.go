@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"paddock/internal/config/seclibs"
@@ -114,6 +115,32 @@ func TestUndoWithSASLAndCertificates(t *testing.T) {
 					t.Errorf("/a has the ACL %v of version %d: %v", got, stat.Aversion, err)
 				}
 			}
+		})
+	}
+}
+
+func TestTLSBackupOfAMemberOnAWildcard(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ lineSuffix, settings, jvmFlags, certHost string }{
+		"server line":   {lineSuffix: ";;PORT", jvmFlags: preferIPv4, certHost: "localhost"},
+		"member's host": {lineSuffix: ";;PORT", jvmFlags: preferIPv4, certHost: "127.0.0.1"},
+		"IPv4 address":  {settings: "secureClientPort=PORT\nsecureClientPortAddress=0.0.0.0", certHost: "localhost"},
+		"IPv6 address":  {settings: "secureClientPort=PORT\nsecureClientPortAddress=::", certHost: "localhost"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ca, port := certtest.NewCA(t), fmt.Sprint(testport.Free(t))
+			opt := securedOptions(ca, ca.Issue("server", certtest.Hosts(tc.certHost)))
+			opt.JVMFlags = tc.jvmFlags
+			e := servertest.NewEnsemble(t, "p", opt)
+			e.Members[0] += strings.ReplaceAll(tc.lineSuffix, "PORT", port)
+			e.Extra = "standaloneEnabled=false\nclientPort=0\n" + strings.ReplaceAll(tc.settings, "PORT", port)
+			e.Server(1).Settings["clientPortAddress"] = ""
+			e.Start()
+			e.Leader()
+			// The backup reads the flags here, which an in-process server cannot.
+			must(t, os.WriteFile(filepath.Join(e.Dir, "java.env"), []byte("JVMFLAGS="+tc.jvmFlags), 0o644))
+			wantPast(t, e.Server(1).ConfigFile(), "backup "+t.TempDir()+tlsFlagsOf(ca, "operator"), 0, "backup=full *")
 		})
 	}
 }
