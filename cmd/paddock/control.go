@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -126,6 +127,8 @@ func modeCommand() *cobra.Command {
 		return in.Status(func(addr string, secure bool) (srvr words.Srvr) {
 			var err error
 			if secure {
+				// Few certificates name localhost, and Apache's script does not require it.
+				settings.SkipHostnameByDefault = isLoopbackOrWildcard(addr)
 				err = errors.Join(cmd.Flags().Set("tls", "true"), load(&settings))
 			}
 			client := words.Client{TLS: settings.TLS(), Timeout: modeTime}
@@ -146,6 +149,12 @@ func modeCommand() *cobra.Command {
 	})
 	connectFlags(cmd, &settings)
 	return cmd
+}
+
+func isLoopbackOrWildcard(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	ip := net.ParseIP(host)
+	return strings.EqualFold(host, "localhost") || ip.IsLoopback() || ip.IsUnspecified()
 }
 
 func initializeCommand() *cobra.Command {

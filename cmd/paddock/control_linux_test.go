@@ -160,3 +160,38 @@ func TestFileWithTheNameOfASubcommand(t *testing.T) {
 	p := in.background(in.command("exec paddock server -v start --set tickTime=2000"))
 	must(t, p.AwaitServing(in.addr()))
 }
+
+func TestControlStatusSkipsTheHostnameCheck(t *testing.T) {
+	t.Parallel()
+	in, ca := install(t), certtest.NewCA(t)
+	settings := fmt.Sprintf("dataDir=data\nadmin.enableServer=false\nsecureClientPort=%d\n", in.port)
+	flags := "-Dzookeeper.client.secure=true"
+	for key, value := range ca.Keys("ssl.", ca.Issue("one", certtest.Hosts("zk1.example.test"))) {
+		settings += key + "=" + value + "\n"
+		flags += " -Dzookeeper." + key + "=" + value
+	}
+	setFlags := func(extra string) { in.write(installedConf+"java.env", "CLIENT_JVMFLAGS='"+flags+" "+extra+"'") }
+	in.write(installedConf+"zoo.cfg", settings)
+	in.expect("zkServer.sh start", 0)
+
+	setFlags("")
+	in.expect("zkServer.sh status", 0, "Mode: standalone\n")
+	in.expect(fmt.Sprintf("zkCli.sh -server localhost:%d ls /", in.port), 1, "zk1.example.test")
+
+	setFlags("-Dzookeeper.ssl.hostnameVerification=true")
+	in.expect("zkServer.sh status", 1, "zk1.example.test")
+
+	setFlags("-Dzookeeper.ssl.trustStore.location=" + certtest.NewCA(t).TrustStore(certtest.PEM))
+	in.expect("zkServer.sh status", 1, "unknown authority")
+}
+
+func TestIsLoopbackOrWildcard(t *testing.T) {
+	for addr, want := range map[string]bool{
+		"localhost:2281": true, "127.0.0.2:2281": true, "[::1]:2281": true, "0.0.0.0:2281": true, "[::]:2281": true,
+		"zk1.example.test:2281": false, "localhost.example.test:2281": false, "192.0.2.1:2281": false,
+	} {
+		if got := isLoopbackOrWildcard(addr); got != want {
+			t.Errorf("%s: got %t, want %t", addr, got, want)
+		}
+	}
+}

@@ -20,7 +20,10 @@ import (
 	"paddock/zk"
 )
 
-const secureProperty = "zookeeper.client.secure"
+const (
+	secureProperty   = "zookeeper.client.secure"
+	hostnameProperty = "zookeeper.ssl.hostnameVerification"
+)
 
 // unsupportedProperties are options of ZooKeeper 3.10's client that have no effect here.
 var unsupportedProperties = []string{
@@ -45,6 +48,9 @@ type Settings struct {
 	File   string            // of -client-configuration
 	Dialer zk.Dialer         // opens every connection to a server; nil means TCP
 	flags  map[string]string // the properties that flags set
+
+	// SkipHostnameByDefault makes ssl.hostnameVerification default to false. The certificate chain is still verified.
+	SkipHostnameByDefault bool
 
 	// Load sets these.
 	props  map[string]string
@@ -87,6 +93,9 @@ func (s *Settings) Load(stderr io.Writer) (err error) {
 	}
 	maps.Copy(s.props, s.flags)
 	s.overrideClientKeyStore()
+	if s.SkipHostnameByDefault && s.props[hostnameProperty] == "" {
+		s.props[hostnameProperty] = "false"
+	}
 	for _, name := range unsupportedProperties {
 		if s.props[name] != "" {
 			s.log.Warn("ignoring an unsupported client property", "name", name)
