@@ -113,7 +113,6 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 // shell is one run: where to connect and where to print.
 type shell struct {
 	login    dial.Login
-	wait     bool // connect before reading commands from stdin
 	strict   bool // stop at the first command that fails
 	typed    bool // a person has typed the single command, and can answer a question
 	in       io.Reader
@@ -142,7 +141,7 @@ func (s *shell) flags() *flag.FlagSet {
 	fs.SetOutput(io.Discard)
 	s.login.Define(fs)
 	fs.BoolVar(&s.login.ReadOnly, "r", false, "")
-	fs.BoolVar(&s.wait, "waitforconnection", false, "")
+	fs.BoolVar(&s.login.Wait, "waitforconnection", false, "")
 	fs.BoolVar(&s.strict, "stop-on-error", false, "")
 	fs.BoolVar(&s.json, "json", false, "")
 	return fs

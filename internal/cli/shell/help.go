@@ -28,7 +28,7 @@ options:
 	-timeout TIME                  session timeout: 10s, or milliseconds (default 30s)
 	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
 	-r                             accept a read-only server
-	-waitforconnection             wait for a connection before running FILE
+	-waitforconnection             wait up to -timeout for a connection
 	-stop-on-error                 stop at the first failed line of FILE
 	--json                         print each result as a JSON line; may follow CMD
 	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set

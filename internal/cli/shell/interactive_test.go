@@ -65,7 +65,7 @@ func TestTerminalFollowsTheSession(t *testing.T) {
 	p.types("removewatches / -l\r").sees("PersistentWatchRemoved", " 3] ")
 	p.types("removewatches / -l\r").sees("No such watcher", " 4] ")
 	late := sitDown(t, "-server "+server.Addr()).sees("(NOT_CONNECTED) 0] ")
-	sitDown(t, "-waitforconnection -server "+server.Addr()).exits(exitFailed)
+	sitDown(t, "-waitforconnection -timeout 200 -server "+server.Addr()).exits(exitFailed)
 	server.Restart()
 	late.types("ls /\r").sees("[zookeeper]", "(CONNECTED) 1] ")
 	p.sees("state:SyncConnected type:None", "(CONNECTED) 4] ")

@@ -51,8 +51,11 @@ func (s *shell) runLines(ctx context.Context) (status int) {
 		s.openTerminal()
 		defer s.closeEditor()
 	}
-	if (s.wait || s.interactive) && !s.connectFirst(ctx) && s.wait {
-		return exitFailed
+	if s.login.Wait || s.interactive {
+		connected := s.connectFirst(ctx)
+		if !connected && s.login.Wait {
+			return exitFailed
+		}
 	}
 	for {
 		l := s.readCommand(ctx)

@@ -134,24 +134,21 @@ func TestSplitLine(t *testing.T) {
 	}
 }
 
-// With -waitforconnection no line runs without a connection. Otherwise each command reports
-// the missing connection.
+// Each command reports the missing connection.
 func TestLinesWithoutServer(t *testing.T) {
 	t.Parallel()
 	none := noServer(t)
 	for _, tc := range []struct {
 		in      string
-		options []string
 		refused int
 		status  int
 	}{
-		{"ls /\nversion\n", nil, 1, 0},
-		{"ls /\nls /\n", nil, 2, 1},
-		{"version\n", []string{"-waitforconnection"}, 1, 1},
+		{"ls /\nversion\n", 1, 0},
+		{"ls /\nls /\n", 2, 1},
 	} {
-		stdout, stderr, status := lines(t, tc.in, append([]string{"-server", none}, tc.options...)...)
-		if n := strings.Count(stderr, "connection refused"); n != tc.refused || status != tc.status || tc.options != nil && stdout != "" {
-			t.Errorf("%q %q: status %d, stdout %q, stderr %q", tc.options, tc.in, status, stdout, stderr)
+		stdout, stderr, status := lines(t, tc.in, "-server", none)
+		if n := strings.Count(stderr, "connection refused"); n != tc.refused || status != tc.status {
+			t.Errorf("%q: status %d, stdout %q, stderr %q", tc.in, status, stdout, stderr)
 		}
 	}
 }

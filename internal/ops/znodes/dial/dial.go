@@ -35,6 +35,7 @@ type Login struct {
 	Auth      []Credential
 	ReadOnly  bool // accept a read-only server
 	CheckSize bool // send no request above MaxRequest
+	Wait      bool // keep trying to connect until Timeout, instead of failing fast
 	Hooks     zk.Hooks
 }
 
@@ -105,8 +106,11 @@ func (l *Login) Close() {
 // Dial opens a session, and adds l.Auth and more to it.
 func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error) {
 	opts := []zk.Option{
-		zk.WithSessionTimeout(l.Timeout), zk.WithConnectRounds(connectRounds), zk.WithMaxReply(l.maxReply()),
+		zk.WithSessionTimeout(l.Timeout), zk.WithMaxReply(l.maxReply()),
 		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism), zk.WithHooks(l.Hooks),
+	}
+	if !l.Wait {
+		opts = append(opts, zk.WithConnectRounds(connectRounds))
 	}
 	if l.Dialer != nil {
 		opts = append(opts, zk.WithDialer(l.Dialer))
