@@ -232,8 +232,7 @@ func (r *role) adopt(before, committed, seen *quorum.Config) {
 	}
 	was, _ := before.Member(r.opt.Sid)
 	is, ok := committed.Member(r.opt.Sid)
-	moved := ok && !slices.Equal(was.Addrs, is.Addrs)
-	if moved && (r.listener.port == masterPort || r.opt.Links.NeedsIPv6Wildcard(is.Addrs)) {
+	if ok && !slices.Equal(was.Addrs, is.Addrs) { // the role may not change: a single voter is re-elected at once
 		r.listener.reopen()
 	}
 	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {
