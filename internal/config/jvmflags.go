@@ -15,6 +15,7 @@ import (
 type jvmFlags struct {
 	props    []jvmProperty // in order; of a name given twice, the last counts, as in a JVM
 	ignored  []string      // names of flags that mean nothing outside a JVM, without repetition
+	argFile  bool          // a variable names an @file
 	jmxAgent bool          // a flag loads jmx_exporter
 	xmx      string        // the size in the last -Xmx
 	unread   []jvmProperty // without values: only a shell could tell those
@@ -102,6 +103,8 @@ func (f *jvmFlags) javaOptions(from shellVar) {
 	f.xmx = cmp.Or(other.xmx, f.xmx)
 	if strings.Contains(from.value, Unread) {
 		f.warnings = append(f.warnings, other.warnings...)
+	} else if other.argFile {
+		f.warnArgFile(from.origin)
 	}
 	f.unread = append(f.unread, other.unread...)
 	for _, p := range other.props {
@@ -164,13 +167,18 @@ func (f *jvmFlags) add(from shellVar) {
 		case strings.Contains(w, Unread):
 			f.warn("%s: flags that only a shell can evaluate are not read", from.origin)
 		case strings.HasPrefix(w, "@") && !IsSecret(strings.TrimPrefix(last, "-D")):
-			f.warn("%s: a file of flags (@file) is not read: write its flags into the variable", from.origin)
+			f.argFile = true
+			f.warnArgFile(from.origin)
 		case last == "":
 			f.warn("%s: does not begin with a flag; the text before the first flag is ignored", from.origin)
 		default:
 			f.warn("%s: %s ends at the first blank; what follows is ignored", from.origin, last)
 		}
 	}
+}
+
+func (f *jvmFlags) warnArgFile(origin Origin) {
+	f.warn("%s: a file of flags (@file) is not read: write its flags into the variable", origin)
 }
 
 // nameOnly returns a flag or property without its value, for messages.

@@ -132,3 +132,20 @@ func TestVariablesOfKafkasScripts(t *testing.T) {
 		}
 	}
 }
+
+// Java reads the file, which may hold security settings.
+func TestArgumentFileGetsAWarning(t *testing.T) {
+	for _, name := range []string{"SERVER_JVMFLAGS", "JDK_JAVA_OPTIONS", "KAFKA_OPTS", "EXTRA_ARGS"} {
+		t.Run(name, func(t *testing.T) {
+			vars := map[string]string{name: "-Dzookeeper.snapCount=5 @/etc/zookeeper/jvm.options"}
+			env := func(name string) string { return vars[name] }
+			c, _, err := load(t, "clientPort=2181\n", func(s *Source) { s.Env = env })
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.Count(strings.Join(c.Warnings, "\n"), name+": a file of flags (@file) is not read") != 1 {
+				t.Errorf("warnings: %q", c.Warnings)
+			}
+		})
+	}
+}
