@@ -296,6 +296,9 @@ func (b *Ballots) peer(sid int64) *peer {
 	return p
 }
 
+// errSuperseded is not logged, because a peer's connections often overlap while an ensemble starts.
+var errSuperseded = errors.New("the peer has already opened a newer connection")
+
 // admit returns the entry of the server at the other end of c. It fails if the era has ended,
 // if a newer connection has finished its handshake first, or if too many servers are in no
 // membership. mu is held.
@@ -317,7 +320,7 @@ func (b *Ballots) admit(era context.Context, sid int64, known bool, c *ballot) (
 	}
 	if c.arrival != 0 {
 		if c.arrival < p.arrival {
-			return nil, fmt.Errorf("server %d has already opened a newer connection", sid)
+			return nil, errSuperseded
 		}
 		p.arrival = c.arrival
 	}

@@ -180,8 +180,8 @@ func TestASlowHandshakeDoesNotReplaceANewerConnection(t *testing.T) {
 		newer.send("vote")
 		five.got(7, "vote")
 		five.Close()
-		if !strings.Contains(log.String(), "server 7 has already opened a newer connection") {
-			t.Errorf("the log does not explain the refusal:\n%s", log)
+		if strings.Contains(log.String(), errSuperseded.Error()) {
+			t.Errorf("a harmless race was logged:\n%s", log)
 		}
 	})
 }

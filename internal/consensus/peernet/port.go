@@ -174,7 +174,7 @@ func (p *port) accept(name string, ln net.Listener, greet greeter) {
 		}
 		p.wg.Go(func() {
 			err := greet(c, arrival)
-			if err != nil && !errors.Is(err, errOnlyAsked) {
+			if err != nil && !errors.Is(err, errOnlyAsked) && !errors.Is(err, errSuperseded) {
 				p.report("a connection to the "+name+" is refused", c, err)
 			}
 			c.Close()
