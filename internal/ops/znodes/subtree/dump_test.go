@@ -37,6 +37,8 @@ var badFiles = []struct{ name, text, want string }{
 	{"another tool's object", `{"/z":{"data":"x"}}`, "not a paddock export"},
 	{"another tool's root", `{"root":{"children":[]}}`, "not a paddock export"},
 	{"another tool's array", ` [{"path":"/z"}]`, "/parent=name=value"},
+	{"JSON after a comment", "# exported\n" + document(`{"path":"/a"}`), "a JSON export must begin with"},
+	{"JSON in a Markdown fence", "```json\n" + document(`{"path":"/a"}`), "a JSON export must begin with"},
 	{"empty object", `{}`, "not a paddock export"},
 	{"negative counter", document(`{"path":"/a","counter":-1}`), "negative"},
 	{"counter too high", document(`{"path":"/a","counter":2147483648}`), "int32"},

@@ -124,7 +124,7 @@ func parseLine(line string) (Znode, error) {
 	}
 	parts := strings.SplitN(line, "=", 3)
 	if len(parts) < 3 || line[0] != '/' || parts[1] == "" {
-		return Znode{}, errors.New("expected /parent=name=value or -/path")
+		return Znode{}, errors.New("expected /parent=name=value or -/path (a JSON export must begin with '{')")
 	}
 	return Znode{Path: Join(parts[0], parts[1]), Data: []byte(strings.ReplaceAll(parts[2], `\n`, "\n"))}, nil
 }
