@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -91,7 +90,6 @@ func TestLiveCopyLosesNoWrites(t *testing.T) {
 					c.stopAll()
 				}
 				for _, s := range c.Servers {
-					s.LosesFiles = true
 					s.Hooks.DirGuard = new(vfs.DirGuard)
 				}
 				c.Start()
@@ -100,9 +98,7 @@ func TestLiveCopyLosesNoWrites(t *testing.T) {
 				c.create(client, "/before")
 				time.Sleep(5 * time.Second) // until no file is being written
 				for _, s := range c.Servers {
-					cmd := exec.Command("sh", "-ec", script)
-					cmd.Dir = s.DataDir
-					c.must(cmd.Run())
+					shell(t, s, "cd $d; "+script)
 					c.must(s.Hooks.DirGuard.Check()) // as the client log does
 					s.Hooks.DirGuard = nil
 				}

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/cli/output"
@@ -153,7 +152,6 @@ func TestRepairAndDataLimitShareTheWarning(t *testing.T) {
 		c.Start()
 		leader := c.Leader()
 		client := c.connect(leader)
-		synctest.Wait() // the followers can commit the session before the leader has created its log
 		shell(t, c.Server(leader), "mv $d/version-2 old")
 		for range 20 { // the later ones are rejected
 			client.Create(t.Context(), "/n", make([]byte, 100_000), zk.OpenACL, zk.Sequential)

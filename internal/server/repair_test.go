@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/sys/vfs"
@@ -30,8 +29,7 @@ func (c *cluster) awaitRepair(sids ...int) {
 // lose deletes the matching files of a running server, and returns their contents by path.
 func (c *cluster) lose(sid int, pattern string) map[string][]byte {
 	c.t.Helper()
-	synctest.Wait() // a follower can respond to a committed write before it has created its own log
-	c.Server(sid).LosesFiles = true
+	c.Server(sid).BeforeFileChange()
 	disk, lost := c.Server(sid).Disk(), map[string][]byte{}
 	files, err := disk.ReadDir(c.file(sid, ""))
 	c.must(err)

@@ -21,7 +21,7 @@ import (
 // shell runs a script in the parent of a server's dataDir, whose name is $d.
 func shell(t *testing.T, s *servertest.Server, script string) {
 	t.Helper()
-	s.LosesFiles = true
+	s.BeforeFileChange()
 	cmd := exec.Command("sh", "-ec", "d="+filepath.Base(s.DataDir)+"; "+script)
 	cmd.Dir = filepath.Dir(s.DataDir)
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode/utf16"
 
@@ -283,6 +284,13 @@ func (s *Server) Disk() vfs.FS {
 		return vfs.OS
 	}
 	return s.Hooks.FS
+}
+
+// BeforeFileChange must precede a change to the files of a running server in a Bubble. It sets LosesFiles, and waits
+// until the server is idle: other members can commit a write before this one has even created its log.
+func (s *Server) BeforeFileChange() {
+	synctest.Wait()
+	s.LosesFiles = true
 }
 
 // Local returns the server if it runs in this process, or nil.

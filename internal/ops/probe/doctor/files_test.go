@@ -168,7 +168,7 @@ func TestRenamedDirectory(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
 				opt := options()
 				opt.Hooks.FS = nil // a server detects a rename only on the real file system
-				opt.OnDisk, opt.LosesFiles = true, true
+				opt.OnDisk = true
 				s := servertest.New(t, opt)
 				if tt.member {
 					e := servertest.NewEnsemble(t, "ppp", opt)
@@ -187,6 +187,7 @@ func TestRenamedDirectory(t *testing.T) {
 				time.Sleep(5 * time.Second) // until no file is being written
 				file := s.ConfigFile()
 
+				s.BeforeFileChange()
 				must(t, os.Rename(dir+"/"+tt.renamed, dir+"/renamed"))
 				report, err := newClinic(t).run(t.Context(), file)
 				must(t, os.Rename(dir+"/renamed", dir+"/"+tt.renamed))

@@ -18,18 +18,21 @@ func TestRepairedFiles(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		opt := options()
 		opt.Hooks.FS = nil // only real directories are pinned
-		opt.OnDisk, opt.LosesFiles = true, true
+		opt.OnDisk = true
 		s := servertest.Start(t, opt)
 		c := connect(t, s.Addr())
 		stale := filepath.Join(t.TempDir(), "copy")
+		s.BeforeFileChange()
 		must(t, os.CopyFS(stale, os.DirFS(s.DataDir)))
 		create(t, c, 3, "/gap", 1, 0)
 
+		s.BeforeFileChange()
 		must(t, os.Rename(s.DataDir, s.DataDir+".old"))
 		time.Sleep(time.Minute)
 		newClinic(t).finds(s.Addr(), "warning logs .* failed to repair them")
 
 		switched := time.Now()
+		s.BeforeFileChange()
 		must(t, os.Rename(stale, s.DataDir))
 		time.Sleep(time.Minute)
 		create(t, c, 3, "/after", 1, 0)
