@@ -40,7 +40,7 @@ func runInBubble(t *testing.T, name string, test func(*testing.T)) {
 func runToday(t *testing.T, name string, test func(*testing.T)) {
 	today := time.Now().Truncate(time.Hour)
 	runInBubble(t, name, func(t *testing.T) {
-		time.Sleep(time.Until(today))
+		testnet.SkipTime(t, time.Until(today))
 		test(t)
 	})
 }

@@ -264,7 +264,7 @@ func TestTLSAndSASLUseTheConfiguredName(t *testing.T) {
 			return config
 		}
 		inBubble(t, certified, func(t *testing.T) {
-			time.Sleep(time.Until(today))
+			testnet.SkipTime(t, time.Until(today))
 			services := newRecorder[string]()
 			secure := func(o *LinkOptions) {
 				o.Self = leaderID

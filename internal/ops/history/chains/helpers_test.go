@@ -27,6 +27,7 @@ import (
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testnet"
 )
 
 const day = 24 * time.Hour
@@ -176,7 +177,7 @@ func (r *rig) try() (Report, error) { return Run(r.Context(), r.store, r.opt) }
 // runAfter makes a run after a pause, and checks which chains there are then.
 func (r *rig) runAfter(pause time.Duration, want string) Report {
 	r.Helper()
-	time.Sleep(pause)
+	testnet.SkipTime(r.T, pause)
 	report, err := r.try()
 	must(r.T, err)
 	r.wantChains(want)
