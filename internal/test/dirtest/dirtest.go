@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dirtest finds the directory entries that a power failure could lose or bring back.
+// Package dirtest finds the directory entries that a power failure could lose or bring back, and the syncs
+// whose errors are ignored.
 //
 // Prefer vfs.Mem and its CrashClone, which also cover file contents. This package is for what they cannot
 // model: new directories, renames between directories, and code that works on the real file system.

@@ -23,3 +23,14 @@ func TestRebuildSyncsTheNewDirectory(t *testing.T) {
 	// Package backup syncs these two through its own file system variable.
 	disk.CheckSynced(datadir.Version2, fmt.Sprintf("snapshot.%x", int64(rebuilt.Zxid)))
 }
+
+func TestRebuildReportsFailedSyncs(t *testing.T) {
+	dirtest.FailEachSync(t, func(t *testing.T, fault *dirtest.SyncFault) func() error {
+		out := filepath.Join(t.TempDir(), "out")
+		fault.Install(&vfs.OS)
+		return func() error {
+			_, err := Rebuild(t.Context(), &past.Files{DataDir: allTypes}, past.Moment{}, out)
+			return err
+		}
+	})
+}

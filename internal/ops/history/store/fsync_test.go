@@ -15,3 +15,13 @@ func TestPutSyncsANewFolder(t *testing.T) {
 	must(t, err)
 	tracked.CheckSynced()
 }
+
+func TestPutReportsFailedSyncs(t *testing.T) {
+	dirtest.FailEachSync(t, func(t *testing.T, fault *dirtest.SyncFault) func() error {
+		fault.Install(&disk)
+		return func() error {
+			_, err := Dir(t.TempDir()).Put(t.Context(), "folder/object", []byte("data"), "")
+			return err
+		}
+	})
+}
