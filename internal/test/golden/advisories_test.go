@@ -68,6 +68,7 @@ func TestGetACLHidesHashes(t *testing.T) {
 		}{
 			{"/write-create-delete", 2 | 4 | 8, errNoAuth, ""},
 			{"/read", 1, 0, "bob:x"},
+			{"/all-but-admin", 1 | 2 | 4 | 8, 0, "bob:x"},
 			{"/admin", 16, 0, "bob:" + bobHash},
 		} {
 			bob.must(opCreate, str(tt.path), buf(nil), bobAnd(tt.perms), i32(0))

@@ -303,6 +303,26 @@ func TestManifestIsNotSetBack(t *testing.T) {
 	})
 }
 
+func TestSlowUploadIsNotAbandoned(t *testing.T) {
+	inMemory(t, func(r *rig) {
+		pieces := 0
+		r.memory.before = func(call, _ string) error {
+			if call != "put" {
+				return nil
+			}
+			time.Sleep(abandoned / 2)
+			pieces++
+			if pieces == 4 {
+				r.memory.before = nil
+				_, err := r.try()
+				must(r.T, err)
+			}
+			return nil
+		}
+		r.runAfter(0, "1 2")
+	})
+}
+
 func TestPausedRunNoticesThatItsChainIsGone(t *testing.T) {
 	inMemory(t, func(r *rig) {
 		r.memory.before = func(call, name string) error {

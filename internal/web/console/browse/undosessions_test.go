@@ -64,3 +64,15 @@ func TestUndoReportsOnlyReadableEphemerals(t *testing.T) {
 		}
 	})
 }
+
+func TestUndoChecksTheCurrentACL(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		since := s.Create("/u", "", "/u/a", "old")
+		s.Remove("/u/a")
+		s.Create("/u/a", "new")
+		s.Lock("/u/a")
+		request := object{"path": "/u/a", "since": since}
+		s.Do("POST", "/api/v1/history/undo", request).Want(http.StatusNotFound, "that you may read")
+	})
+}
