@@ -33,6 +33,7 @@ func Environ(endpoint string) (variables []string) {
 		}
 	}
 	return append(variables, "AWS_ENDPOINT_URL="+endpoint, "AWS_ACCESS_KEY_ID="+Key, "AWS_SECRET_ACCESS_KEY="+Secret, "AWS_MAX_ATTEMPTS=1",
+		"AWS_ENDPOINT_URL_STS="+endpoint,
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull)
 }
 

@@ -15,9 +15,7 @@ import (
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/smithy-go/logging"
 )
 
 // IsURL reports whether name begins like a URL. No such name is taken for a directory, or a mistyped
@@ -41,7 +39,7 @@ func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 	if !ok || name == "" || strings.ContainsAny(name, ":@?") || strings.Contains("/"+prefix+"/", "/../") {
 		return nil, errors.New("the URL of an object store is s3://BUCKET/PREFIX; its keys and its endpoint come from the environment, such as AWS_ENDPOINT_URL")
 	}
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(httpClient(dial)), config.WithLogger(logging.Nop{}))
+	cfg, err := loadConfig(ctx, dial)
 	if err != nil {
 		return nil, fmt.Errorf("the settings for %s: %w", url, err)
 	}
