@@ -19,6 +19,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	_ "time/tzdata" // without zone files, as in the image, Go would silently treat TZ as UTC
 
 	"github.com/spf13/cobra"
 
