@@ -5,6 +5,9 @@ package image
 import (
 	"os"
 	"path/filepath"
+	"strings"
+
+	"paddock/internal/security/jaas"
 )
 
 const jaasKey = "java.security.auth.login.config"
@@ -43,9 +46,18 @@ func (s *Setup) logins() {
 	if s.jaas != "" {
 		s.fill(jaasKey, s.JAASFile(), "ZOO_QUORUM_SERVER_USERS")
 	}
-	if own := (user{s.value("ZOO_CLIENT_USER"), s.value("ZOO_CLIENT_PASSWORD")}); own.name != "" {
+	own, ok := clientLogin(s.value)
+	if ok {
 		s.jaas += own.section("Client") // for zkCli.sh
 	}
+}
+
+// clientLogin returns the login of the container's own tools. The chart sets the user even if its Secret has no
+// password, and the tools then connect anonymously. A Secret that was created from a file often ends with a newline.
+func clientLogin(env func(string) string) (own user, ok bool) {
+	own = user{env("ZOO_CLIENT_USER"), strings.TrimRight(env("ZOO_CLIENT_PASSWORD"), "\r\n")}
+	// A reference would make the JAAS file invalid, and a server with quorum SASL needs that file to start.
+	return own, own.name != "" && own.password != "" && !jaas.HasReference(own.password)
 }
 
 // JAASFile returns the file in which Prepare puts the logins of the variables, if there are any.
@@ -55,7 +67,8 @@ func (s *Setup) JAASFile() string {
 
 // ClientJAASFile returns JAASFile if it has a login for the container's own tools, and otherwise "".
 func (s *Setup) ClientJAASFile() string {
-	if _, err := os.Stat(s.JAASFile()); err != nil || s.Get("ZOO_CLIENT_USER") == "" {
+	_, hasLogin := clientLogin(s.Get)
+	if _, err := os.Stat(s.JAASFile()); err != nil || !hasLogin {
 		return ""
 	}
 	return s.JAASFile()

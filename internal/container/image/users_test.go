@@ -60,3 +60,40 @@ func TestIDsAndUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestClientLogin(t *testing.T) {
+	// With these, the JAAS file exists even without a client login.
+	quorum := strings.Fields(`ZOO_QUORUM_SERVER_USERS=peer ZOO_QUORUM_SERVER_PASSWORDS=x
+		ZOO_QUORUM_LEARNER_USER=peer ZOO_QUORUM_LEARNER_PASSWORD=x`)
+	file := put(t, filepath.Join(t.TempDir(), "password"), "secret\n")
+	for name, tc := range map[string]struct {
+		environ []string
+		want    string
+	}{
+		"password":                      {[]string{"ZOO_CLIENT_PASSWORD=secret"}, "app:secret"},
+		"trailing newline":              {[]string{"ZOO_CLIENT_PASSWORD=secret\n"}, "app:secret"},
+		"password file":                 {[]string{"ZOO_CLIENT_PASSWORD_FILE=" + file}, "app:secret"},
+		"password that JAAS expands":    {append(quorum, "ZOO_CLIENT_PASSWORD=a${b}"), "anonymous"},
+		"no password":                   {nil, "anonymous"},
+		"no password, with quorum SASL": {quorum, "anonymous"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _, err := load(t, append(tc.environ, "ZOO_CLIENT_USER=app"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := "anonymous"
+			if file := s.ClientJAASFile(); file != "" {
+				logins, err := jaas.LoadWith(file, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				user, password, _ := logins.Credentials("Client")
+				got = user + ":" + password
+			}
+			if got != tc.want {
+				t.Errorf("got %q, want %q", got, tc.want)
+			}
+		})
+	}
+}

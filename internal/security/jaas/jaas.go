@@ -91,3 +91,6 @@ func (f File) Credentials(section string) (user, password string, ok bool) {
 	}
 	return "", "", false
 }
+
+// HasReference reports whether value contains ${name}, which a file has no way to escape.
+func HasReference(value string) bool { return reference.MatchString(value) }
