@@ -27,13 +27,29 @@ func (s *server) dataDir() string {
 }
 
 // user returns the server's user: the owner of dataDir or, if that is root and the server is stopped, the caller.
+// A server that writes dataDir through group or world permissions owns only version-2.
 // Root stands for an unknown user.
 func (s *server) user() userdir.User {
 	owner := userdir.Owner(s.dataDir())
 	if owner.UID == 0 && s.isStopped() {
 		return userdir.User{UID: os.Geteuid(), GID: os.Getegid()}
 	}
+	creator := userdir.Owner(datadir.Files(s.dataDir()))
+	isPlausible := owner.UID != 0 && creator.UID != 0 && creator.UID != owner.UID && !creator.CannotWrite(s.dataDir())
+	if isPlausible && (!s.isStopped() || creator.UID == os.Geteuid()) {
+		return creator
+	}
 	return owner
+}
+
+// mayRunAsOther reports whether a user other than uid and root can write the data, and so may be the server's user.
+func (s *server) mayRunAsOther(uid int) bool {
+	return slices.ContainsFunc([]string{s.dataDir(), datadir.Files(s.dataDir())}, func(dir string) bool {
+		info, err := os.Stat(dir)
+		isShared := err == nil && info.Mode()&0o022 != 0 // an ACL that grants writes also sets the group's bit
+		owner := userdir.Owner(dir).UID
+		return isShared || (owner != 0 && owner != uid)
+	})
 }
 
 // checkAccess looks for permissions that keep a stopped server from starting. checkStore covers the key stores,

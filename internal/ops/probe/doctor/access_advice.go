@@ -12,7 +12,6 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"paddock/internal/config"
-	"paddock/internal/data/datadir"
 	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
@@ -27,10 +26,12 @@ func (e *exam) accessAdvice(s *server, path string) string {
 	existing := e.existing(path)
 	target, _ := filepath.EvalSymlinks(existing) // "" after an error
 	info, err := os.Lstat(existing)
-	dataOwner := userdir.Owner(datadir.Files(s.dataDir())).UID
 	switch {
 	case err != nil || target != existing:
-	case userdir.Owner(s.dataDir()).UID == 0 && dataOwner != 0 && dataOwner != uid: // probably another user's server
+	case s.mayRunAsOther(uid): // a chown could lock the server out
+		return fmt.Sprintf("Check which user runs the server, because it may not be uid %d. "+
+			"That user needs to read the configuration, and to read and write the data directories. %s.",
+			uid, userdir.Describe(existing))
 	case existing != path:
 		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", shellQuote(path), uid)
 	case userdir.Owner(path).UID == uid && (user.CannotRead(path) || user.CannotWrite(path)): // only the mode is wrong

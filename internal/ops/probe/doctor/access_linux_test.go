@@ -81,6 +81,8 @@ func TestCommandsSpareLinksAndSharedDirectories(t *testing.T) {
 	const owned = "chown 65534 home/data; "
 	const linkedLog = owned + "mkdir -p archive/log; chown 65534 archive/log; chmod 700 archive; " +
 		"ln -s $PWD/archive/log live; echo dataLogDir=$PWD/live >>zoo.cfg"
+	const groupWritable = "chown 1234:4321 home/data; chmod 775 home/data; "
+	const uncertain = "Check which user runs the server.* read and write the data directories"
 	for name, tc := range map[string]struct {
 		caller      int
 		setup, want string
@@ -96,6 +98,15 @@ func TestCommandsSpareLinksAndSharedDirectories(t *testing.T) {
 		"another user's logs": {root,
 			owned + "install -d -o 1234 logs logs/version-2; echo dataLogDir=$PWD/logs >>zoo.cfg",
 			"If no other program keeps files in @/logs, then as root, run: chown -hR 65534 @/logs\n"},
+		"written through the group":      {root, groupWritable + "install -d -o 4321 -g 4321 home/data/version-2", uncertain},
+		"only version-2 is the server's": {nobody, owned + "install -d -o 4321 home/data/version-2", uncertain},
+		"only the lock is the server's": {root,
+			groupWritable + "install -o 4321 -m 600 /dev/null home/data/paddock.lock", uncertain},
+		"only the logs are the server's": {root,
+			groupWritable + "install -d -o 4321 logs/version-2; echo dataLogDir=$PWD/logs >>zoo.cfg", uncertain},
+		"root shares it with a group": {nobody, "install -d -g 4321 -m 775 home/data/version-2", uncertain},
+		"caller owns version-2": {nobody,
+			"chown 1234 home/data; chmod 777 home/data; install -d -o 65534 home/data/version-2", "Start each"},
 		"wrong mode":       {nobody, "mkdir -m 500 home/data/version-2; chown -R 65534 home/data", "user 65534 and has mode 0500"},
 		"another user's":   {nobody, "install -d -o 1234 home/data/version-2 home/data/mysql", "belongs to user 1234"},
 		"missing":          {nobody, "rmdir home/data", "run: mkdir -p @/home/data && chown -h 65534 @/home/data\n"},
