@@ -110,7 +110,7 @@ auth:
     # Comma-separated passwords, in the order of serverUsers. If empty, they are generated once and stored in the Secret
     # NAME-client-auth.
     serverPasswords: ""
-    # User that the web console authenticates as. It must be listed in serverUsers.
+    # User for the web console, and for zkCli.sh and "paddock undo" in the pods. It must be listed in serverUsers.
     clientUser: ""
     # Password of clientUser. Defaults to that user's entry in serverPasswords.
     clientPassword: ""
@@ -228,7 +228,8 @@ metrics:
   # Serve Prometheus metrics on containerPorts.metrics. The other metrics values require this.
   enabled: false
   service:
-    # Create the Service NAME-metrics. It is always created if serviceMonitor.enabled is set.
+    # Create the Service NAME-metrics, and NAME-backup for the backup sidecars. Both have prometheus.io annotations.
+    # They are always created if serviceMonitor.enabled is set.
     enabled: true
     type: ClusterIP
     port: 9141
@@ -246,6 +247,7 @@ metrics:
     selector: {}
     honorLabels: false
     jobLabel: ""
+    # scheme and tlsConfig apply only to the servers. The backup sidecars serve plain HTTP.
     scheme: ""
     tlsConfig: {}
   # A PrometheusRule for the Prometheus Operator. It is created only if "rules" is not empty.
@@ -267,7 +269,11 @@ backup:
   # Retention period. Use "off" if the S3 credentials cannot delete objects, and expire backups with a lifecycle rule.
   keepFor: 168h
   # Name of a Secret with environment variables for S3, such as AWS_ACCESS_KEY_ID, AWS_ENDPOINT_URL and AWS_S3_SSE.
+  # HTTPS_PROXY also belongs here, because extraEnvVars does not apply to the sidecar.
   existingSecret: ""
+  # Mounts of extraVolumes in the sidecar, such as a private CA for AWS_CA_BUNDLE. Restores run in the server's
+  # container, so repeat that mount in the top-level extraVolumeMounts.
+  extraVolumeMounts: []
   resources:
     requests: {cpu: 50m, memory: 128Mi}
 

@@ -88,6 +88,9 @@ func (c *container) readVariables() error {
 			var data map[string][]byte
 			data, err = secret(meta.Namespace, from.SecretKeyRef.Name)
 			value = string(data[from.SecretKeyRef.Key])
+			if value == "" && err == nil && from.SecretKeyRef.Optional {
+				continue
+			}
 		case from.ConfigMapKeyRef != nil:
 			var data map[string]string
 			data, err = configMap(meta.Namespace, from.ConfigMapKeyRef.Name)

@@ -132,11 +132,7 @@ func TestEverythingOn(t *testing.T) {
 	r.settles("without the observer", 3, 0)
 
 	stop()
-	last := r.acknowledged.all()[len(r.acknowledged.all())-1]
-	await(t, "a backup of the last write", func() error {
-		_, err := r.servers()[0].exec("get", "--from", "/backup/"+r.name, "/"+last)
-		return err
-	})
+	r.awaitBackup()
 	r.loseVolumes(0, 1, 2)
 	r.logs(r.servers()[0], "this is not the first installation")
 	_, err = r.servers()[0].exec("container", "recover", "--from", "/backup/"+r.name)
@@ -160,6 +156,23 @@ func TestMadeUpSecrets(t *testing.T) {
 	r.do(upgrade(chart, `auth.client.serverUsers=app\,other`)...)
 	r.settles("another user", 1, 0)
 	r.console("/znodes/v1/zookeeper")
+}
+
+func TestSecretWithoutClientPassword(t *testing.T) {
+	r := newRelease(t)
+	isLoggedIn := func() bool {
+		r.rollsOut("the server", 1, 0)
+		ids, err := r.servers()[0].exec("zkCli.sh", "whoami")
+		must(t, err)
+		return strings.Contains(ids, "sasl")
+	}
+	r.do("kubectl", "create", "secret", "generic", "users", "--from-literal=server-password=secret")
+	r.do(upgrade(chart, quick+",replicaCount=1,auth.client.enabled=true,auth.client.required=false,"+
+		"auth.client.serverUsers=app,auth.client.clientUser=app,auth.client.existingSecret=users")...)
+	must(t, unless(!isLoggedIn(), "zkCli.sh logs in without a password"))
+	r.do(upgrade(chart, "extraEnvVars[0].name=ZOO_CLIENT_USER,extraEnvVars[0].value=app,"+
+		"extraEnvVars[1].name=ZOO_CLIENT_PASSWORD,extraEnvVars[1].value=secret")...)
+	must(t, unless(isLoggedIn(), "zkCli.sh ignores the login in extraEnvVars"))
 }
 
 // The steps are those of docs/operate/kubernetes.md#tls-and-sasl-between-the-servers.

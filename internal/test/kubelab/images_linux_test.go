@@ -18,8 +18,9 @@ const (
 	shellTag      = buildinfo.Version + "-shell"
 	earlierImage  = "paddock:earlier"  // of the release be64646
 	previousImage = "paddock:previous" // of e7dcb21, the first release with the chart
+	recentImage   = "paddock:recent"   // of the release 57d4032
 
-	firstTag = "paddock:0.1.0" // in the manifests of both releases
+	firstTag = "paddock:0.1.0" // in the manifests of the first two
 )
 
 // images fill a container's root, and set its command.
@@ -27,6 +28,7 @@ var images = map[string]func(*container) error{
 	thisImage:           paddock("paddock"),
 	earlierImage:        released("earlier"),
 	previousImage:       released("previous"),
+	recentImage:         released("recent"),
 	"bitnami/zookeeper": bitnami,
 }
 

@@ -10,7 +10,7 @@ type metadata struct {
 	Name, Namespace, UID string
 	DeletionTimestamp    string
 	Generation           int
-	Labels               map[string]string
+	Labels, Annotations  map[string]string
 }
 
 type podObject struct {
@@ -34,8 +34,8 @@ type containerSpec struct {
 		ValueFrom   struct {
 			FieldRef         *struct{ FieldPath string }
 			ResourceFieldRef *struct{ Resource string }
-			SecretKeyRef     *struct{ Name, Key string }
-			ConfigMapKeyRef  *struct {
+
+			SecretKeyRef, ConfigMapKeyRef *struct {
 				Name, Key string
 				Optional  bool
 			}

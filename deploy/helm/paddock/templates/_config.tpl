@@ -146,6 +146,17 @@ auth: "{{ $n }}"
 {{- with $v.auth.client }}{{ if .enabled }}
 - {name: ZOO_SERVER_USERS, value: {{ quote .serverUsers }}}
 {{ include "paddock.secretVariable" (list $ .existingSecret "-client-auth" "server-password" "ZOO_SERVER_PASSWORDS") }}
+{{- /* Server-side apply rejects a variable that is listed twice. */}}
+{{- $hasOwnLogin := toJson $v.extraEnvVars | regexMatch "ZOO_CLIENT_(USER|PASSWORD)" }}
+{{- if and (regexFindAll `[^\s,;]+` (.serverUsers | default "") -1 | has .clientUser) (not $hasOwnLogin) }}
+- {name: ZOO_CLIENT_USER, value: {{ quote .clientUser }}}
+- name: ZOO_CLIENT_PASSWORD
+  valueFrom:
+    secretKeyRef:
+      name: {{ include "paddock.secret" (list $ .existingSecret "-client-auth") }}
+      key: client-password
+      optional: true # the server itself does not need it
+{{- end }}
 {{- end }}{{ end }}
 {{- with $v.auth.quorum }}{{ if .enabled }}
 - {name: ZOO_QUORUM_SERVER_USERS, value: {{ quote .serverUsers }}}

@@ -17,6 +17,21 @@ spec:
     {{- if $v.backup.enabled }}
     - {name: http-backup, port: 9142, targetPort: backup-metrics}
     {{- end }}
+{{- if $v.backup.enabled }}
+{{- $optOut := pick ($v.metrics.service.annotations | default dict) "prometheus.io/scrape" }}
+{{- $annotations := merge (dict "prometheus.io/port" "9142" "prometheus.io/scheme" "http") $optOut $scrape }}
+---
+# Annotations can name only one port for each Service. The ServiceMonitor does not select this one.
+apiVersion: v1
+kind: Service
+{{ include "paddock.metadata" (dict "root" . "suffix" "-backup" "component" "backup" "annotations" $annotations) }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "paddock.selector" (list . "zookeeper") | nindent 4 }}
+  ports:
+    - {name: backup-metrics, port: 9142, targetPort: backup-metrics}
+{{- end }}
 {{- end }}
 {{- with $v.metrics.serviceMonitor }}{{ if .enabled }}
 ---
@@ -33,7 +48,10 @@ spec:
   endpoints:
     {{- range $port := not $v.backup.enabled | ternary (list "http-metrics") (list "http-metrics" "http-backup") }}
     - port: {{ $port }}
-      {{- range $key, $value := pick $v.metrics.serviceMonitor "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "honorLabels" "scheme" "tlsConfig" }}{{ if $value }}
+      {{- $settings := $v.metrics.serviceMonitor }}
+      {{- /* The sidecar serves only plain HTTP. */}}
+      {{- if eq $port "http-backup" }}{{ $settings = omit $settings "scheme" "tlsConfig" }}{{ end }}
+      {{- range $key, $value := pick $settings "interval" "scrapeTimeout" "relabelings" "metricRelabelings" "honorLabels" "scheme" "tlsConfig" }}{{ if $value }}
       {{ $key }}: {{ toJson $value }}
       {{- end }}{{ end }}
     {{- end }}

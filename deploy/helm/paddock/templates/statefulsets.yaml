@@ -165,6 +165,9 @@ spec:
             {{- if $v.backup.existingClaim }}
             - {name: backup, mountPath: /backup}
             {{- end }}
+            {{- with $v.backup.extraVolumeMounts }}
+            {{- include "paddock.render" (list $ .) | nindent 12 }}
+            {{- end }}
         {{- end }}
         {{- with $v.sidecars }}
         {{- include "paddock.render" (list $ .) | nindent 8 }}
