@@ -261,3 +261,18 @@ func TestComposeFromConfluent(t *testing.T) {
 		})
 	}
 }
+
+func TestComposeWithAnotherGroup(t *testing.T) {
+	startDocker(t)
+	p := newProject(t, t.TempDir()+"/compose.yaml")
+	up := func(setting string) {
+		write(t, string(p), fmt.Sprintf(`{name: group, services: {zk: {image: %q, user: "1234:1234",
+  environment: [ZOO_DATA_DIR=/tmp/data, ZOO_DATA_LOG_DIR=/tmp/data], %s}}}`, imageName+":"+version(t), setting))
+		p.run(t, "up --detach")
+	}
+	const advice = "tmpfs: /conf:uid=1234"
+	up("")
+	p.await(t, "logs", advice)
+	up(advice)
+	p.await(t, "exec zk zkCli.sh ls /", "[zookeeper]")
+}

@@ -113,7 +113,7 @@ func imageFiles(b *binary) []file {
 		file{name: "etc/group", mode: 0o644, data: []byte(imageGroups)})
 	// A new volume of Docker gets the owner of its mount point. So those of bitnami's and Confluent's images are here too.
 	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
-		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/", newVolumeMark} {
+		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/", newVolumeMark, "backup/"} {
 		files = append(files, file{name: dir, mode: 0o775, owner: imageUser}) // group 0 is that of any --user without a group
 	}
 	for _, link := range [][2]string{{"usr/bin/zkServer.sh", "paddock"}, {"usr/bin/zkCli.sh", "paddock"},
@@ -124,11 +124,12 @@ func imageFiles(b *binary) []file {
 }
 
 func (r *release) imageConfig() oci.ImageConfig {
+	const history = "PADDOCK_HISTORY=/tmp/.paddock_history" // the home directory is /, which only root can write
 	config := oci.ImageConfig{
 		User:         fmt.Sprintf("%d:%[1]d", imageUser),
 		Entrypoint:   []string{"/usr/bin/paddock"},
 		Cmd:          []string{"container"},
-		Env:          []string{"PATH=/usr/bin", "ZOOCFGDIR=/conf", "ZOO_LOG_DIR=/logs"},
+		Env:          []string{"PATH=/usr/bin", "ZOOCFGDIR=/conf", "ZOO_LOG_DIR=/logs", history},
 		WorkingDir:   "/",
 		ExposedPorts: map[string]struct{}{"2181/tcp": {}, "2888/tcp": {}, "3888/tcp": {}, "8080/tcp": {}},
 		Volumes:      map[string]struct{}{"/data": {}, "/datalog": {}, "/logs": {}, "/record": {}},

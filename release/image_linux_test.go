@@ -38,6 +38,8 @@ func TestImage(t *testing.T) {
 	contains(t, succeed(t, r.command(health.Test[1:]...)), "standalone")
 	contains(t, succeed(t, r.command("/opt/bitnami/zookeeper/bin/zkServer.sh", "status")), "Mode: standalone")
 	contains(t, succeed(t, r.command("/bin/zkCli.sh", "get", "/kept")), "in the volumes")
+	edited, _ := r.command("/bin/zkCli.sh", "edit", "/kept").CombinedOutput()
+	contains(t, string(edited), "ends in -shell")
 	if log := stop(); !strings.Contains(log, "msg=serving") || strings.Contains(log, "WARN") {
 		t.Errorf("the container's output lacks the log, or has a warning:\n%s", log)
 	}
@@ -67,6 +69,14 @@ func TestImageWithAnotherUser(t *testing.T) {
 	r.gid = 0
 	start(t, r.command(append(command, "--set", "admin.serverPort=8082")...))
 	awaitStatus(t, "http://127.0.0.1:8082/readyz", http.StatusOK)
+
+	// The server writes its volumes through their group. Other findings depend on the machine.
+	write(t, r.dir+"/etc/hosts", localhost)
+	report, _ := r.command("/usr/bin/paddock", "doctor", "/conf/zoo.cfg").CombinedOutput()
+	contains(t, string(report), "standalone")
+	if strings.Contains(string(report), "uid 1000") {
+		t.Errorf("the doctor takes the volumes' owner for the server's user:\n%s", report)
+	}
 }
 
 func TestImageOnFilesOfAnotherUser(t *testing.T) {

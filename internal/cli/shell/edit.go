@@ -82,7 +82,11 @@ func (s *shell) runEditor(file string) error {
 		cmd.Stdout = s.err.w
 	}
 	s.lendTerminal()
-	if err := cmd.Run(); err != nil {
+	err := cmd.Run()
+	if errors.Is(err, exec.ErrNotFound) && words[0] == "sh" {
+		return badf("The editor failed: %v. In a container, use the image whose tag ends in -shell.", err)
+	}
+	if err != nil {
 		return badf("The editor failed: %v", err)
 	}
 	return nil

@@ -22,6 +22,7 @@ import (
 )
 
 const (
+	defaultConfDir   = "/conf"
 	defaultDataDir   = "/data"
 	defaultLogDir    = "/datalog"
 	defaultOutputDir = "/logs"
@@ -59,7 +60,7 @@ func Prepare(env func(string) string, more ...string) (string, error) {
 
 // ConfigFile returns the path of zoo.cfg.
 func ConfigFile(env func(string) string) string {
-	return filepath.Join(cmp.Or(env("ZOO_CONF_DIR"), "/conf"), "zoo.cfg")
+	return filepath.Join(cmp.Or(env("ZOO_CONF_DIR"), defaultConfDir), "zoo.cfg")
 }
 
 // Defaults returns the keys that apply even with a mounted zoo.cfg, unless they are set elsewhere.
