@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Builds the packages, installs them and runs them: `release/test.sh [FLAGS OF go test]`.
-# It needs Debian, and root or sudo, and installs missing tools with apt-get, and Compose and mdBook with micromamba.
+# It needs Debian, and root or sudo, and installs missing tools with apt-get, and Compose, mdBook and
+# SeaweedFS with micromamba.
 # Its builds are those of `-allow-old-go -vulndb off`, so they work with any Go and without a network.
 #
 # PADDOCK_TARGETS lists the targets to build besides this machine's, or is "all" (default: windows/amd64).
@@ -14,10 +15,10 @@ readonly cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-packages validator=1.37.0
 readonly docker=$cache/docker-$compose
 export PATH=$docker/usr/bin:$docker/usr/sbin:$docker/bin:$PATH:/usr/sbin:$cache/$validator/bin PADDOCK_DEBIAN=$cache/bookworm
 
-if ! hash debootstrap rpm umoci ip iptables man unzip 2>/dev/null || ! python3 -c 'import ensurepip' 2>/dev/null; then
+if ! hash curl debootstrap rpm umoci ip iptables man unzip 2>/dev/null || ! python3 -c 'import ensurepip' 2>/dev/null; then
 	apt-get update -q >/dev/null
 	DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
-		debootstrap rpm umoci iproute2 iptables man-db unzip python3-venv libdevmapper1.02.1 libseccomp2 >/dev/null
+		curl debootstrap rpm umoci iproute2 iptables man-db unzip python3-venv libdevmapper1.02.1 libseccomp2 >/dev/null
 fi
 if [ ! -x "$cache/$validator/bin/kubernetes-validate" ]; then
 	python3 -m venv "$cache/$validator"
@@ -37,5 +38,6 @@ if [ ! -e "$docker/done" ]; then
 	(cd "$docker" && apt-get download -q docker.io containerd runc >/dev/null && for deb in ./*.deb; do dpkg -x "$deb" .; done)
 	touch "$docker/done"
 fi
+../.ci/s3 --fetch
 go mod download -C ..
 go test -count=1 -timeout 30m "$@" .
