@@ -279,7 +279,9 @@ func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srv
 	}
 	c := words.Client{TLS: secure, Timeout: 10 * time.Second}
 	host, port, _ := net.SplitHostPort(addr)
-	anyHost := port != "" && host == "" || b.server == "" && net.ParseIP(host).IsUnspecified()
+	hostOmitted := port != "" && host == ""
+	configuredWildcard := b.server == "" && net.ParseIP(host).IsUnspecified()
+	anyHost := hostOmitted || configuredWildcard
 	if anyHost {
 		addr = net.JoinHostPort("localhost", port)
 	}

@@ -198,7 +198,7 @@ func TestRepeatedRecoveryWarnsOfARehearsal(t *testing.T) {
 		c.goOn(survivors...)
 		c.create(c.connect(5), "/rehearsed")
 		c.kill(survivors...)
-		want := regexp.MustCompile(`^warning: if the earlier recovery was a rehearsal, wipe .* of \d{4}-\d\d-\d\dT.*\n` +
+		want := regexp.MustCompile(`^warning: if the earlier recovery was a rehearsal, .* wipe .* of \d{4}-\d\d-\d\dT.*\n` +
 			`This server has already recovered without the servers \[1 2 3\]\. Nothing was changed\.$`)
 		for _, dryRun := range []bool{true, false} {
 			if got := c.tryRecover(5, "1,2,3", dryRun); !want.MatchString(got) {

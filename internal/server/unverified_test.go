@@ -101,7 +101,7 @@ func TestUnverifiedMemberAdvisesWipingOnlyItself(t *testing.T) {
 		c.Start(1)
 		c.wantNoLeader(1)
 		c.staysOut(1, "has a higher zxid than server 1")
-		c.gives(1, "Otherwise resync server 1 from the serving ensemble")
+		c.gives(1, "resync server 1 from the serving ensemble")
 		if reason := c.reason(1); strings.Contains(reason, "cluster ID") {
 			t.Errorf("the IDs are equal, but the reason is %q", reason)
 		}

@@ -132,13 +132,14 @@ func (c *Check) SplitAt(sid int64) proto.Zxid {
 
 // bindingRequest returns the recovery request that restricts this server's vote, or nil.
 //
-// An empty server, a seed and a server with Apache's data may be unable to adopt a request (see JoinRecovery), but must
-// not elect each other while the survivor that has it abstains. So another voter's request binds them without being saved.
+// An empty server, a seed and a server with Apache's data may be unable to adopt a request (see JoinRecovery), but
+// must not elect each other while the survivor that has it abstains. So they obey that request without saving it.
 func (c *Check) bindingRequest(voters []int64) *lineage.Succession {
 	if c.own.Recovering() || c.own.Settled {
 		return c.own.Recovery()
 	}
-	if c.log.Position().Last < 0 { // this server must not vote at all, and Restraint.Floor would give it a vote
+	// An empty server with db.autocreate=false must not vote. Binding it would set Restraint.Floor, which lets it.
+	if c.log.Position().Last < 0 {
 		return nil
 	}
 	for _, sid := range voters {
@@ -190,7 +191,8 @@ func (c *Check) UnverifiedSurvivors(voters []int64) (newer []int64) {
 		if card == nil || !card.Served || !slices.Contains(replaced, card.ID) {
 			continue
 		}
-		isNewer := positionOf(*card).After(c.claimedPosition())
+		// A voter with only a later epoch has no later writes to discard.
+		isNewer := positionOf(*card).After(c.claimedPosition()) && card.Zxid > c.log.Position().Last
 		if isNewer && c.Rejects(sid) && c.ownRelation(sid) == lineage.Unproven {
 			newer = append(newer, sid)
 		}

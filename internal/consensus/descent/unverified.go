@@ -16,7 +16,7 @@ func (c *Check) IsUnverified(sid int64) bool {
 		return false
 	}
 	own, other := c.Card(), *s.card
-	if !own.DiffersOnlyByDoubt(other) || c.partedByRequest(sid) {
+	if !own.SameIDButDoubted(other) || c.partedByRequest(sid) {
 		return false
 	}
 	if c.Opposes(sid) {

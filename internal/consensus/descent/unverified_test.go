@@ -40,6 +40,18 @@ func TestUnverifiedSurvivors(t *testing.T) {
 	}
 }
 
+// Otherwise each would advise wiping itself.
+func TestRecoveryDoesNotWaitForALaterEpochWithoutWrites(t *testing.T) {
+	lagging := newMember(1, settled, history(5, 5))
+	lagging.current = 2
+	lagging.doubted = true
+	newer := doubtedAfterPurge(3, settled.Request(voters, []int64{4, 5, 6}))
+	meet(lagging, newer)
+	if got := newer.UnverifiedSurvivors(voters); got != nil || !newer.Rejects(1) {
+		t.Errorf("the recovery waits for %v, and Rejects is %t", got, newer.Rejects(1))
+	}
+}
+
 // The doubted member has no znode, so it does not reject the other one.
 func TestUnverifiedMembersGiveTheSameAdvice(t *testing.T) {
 	older, newer := newMember(3, settled, history(5, 5)), doubtedAfterPurge(1, settled)

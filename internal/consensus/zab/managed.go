@@ -57,7 +57,7 @@ func (m *managedMembers) statusFor(sid int64) *managed.BootstrapStatus {
 		return nil
 	}
 	s := m.StatusFor(sid, managed.Data{Epoch: m.p.current, Zxid: m.p.last, Seed: m.p.descent.isSeed()})
-	// An adopted request counts too, as it would after a restart. The server that got the command may be wiped next.
+	// Advertise an adopted request too, so that the recovery continues if the server that got the command is wiped.
 	s.ForceNewEnsemble = s.ForceNewEnsemble || m.p.succession.recovering()
 	return s
 }

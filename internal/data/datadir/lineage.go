@@ -58,9 +58,9 @@ func readLineageFile(fsys vfs.FS, dir string) (*lineage.Lineage, error) {
 	return &note, nil
 }
 
-// readContent returns the tree identity in the lineage file of dir. A rewrite must preserve it, or the file would
-// no longer match its tree, and other servers could reject the data: see lineage.Dir.Doubted.
-func readContent(fsys vfs.FS, dir string) (lineage.Content, error) {
+// readTreeIdentity returns the tree identity in the lineage file of dir. A rewrite must preserve it, or the file
+// would no longer match its tree, and other servers could reject the data: see lineage.Dir.Doubted.
+func readTreeIdentity(fsys vfs.FS, dir string) (lineage.Content, error) {
 	note, err := readLineageFile(fsys, dir)
 	if note == nil {
 		return lineage.Content{}, err
@@ -112,7 +112,7 @@ func (n *Notes) adopt(d lineage.Dir, l lineage.Lineage) error {
 func (n *Notes) WriteLineage(l lineage.Lineage) error {
 	was := n.name.Load()
 	if was == nil { // StartMember or StartAlone has not loaded the identity yet
-		content, err := readContent(n.fs, n.dir)
+		content, err := readTreeIdentity(n.fs, n.dir)
 		if err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (n *Notes) writeContent() error {
 // WriteLineage makes l the durable note beside the snapshots in dir, on which no server runs.
 // It ignores l.Content, and preserves the tree identity.
 func WriteLineage(fsys vfs.FS, dir string, l lineage.Lineage) error {
-	content, err := readContent(fsys, dir)
+	content, err := readTreeIdentity(fsys, dir)
 	if err != nil {
 		return err
 	}

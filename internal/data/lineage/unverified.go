@@ -4,18 +4,18 @@ package lineage
 
 import "fmt"
 
-// DiffersOnlyByDoubt reports whether two members have the same settled ID, and need a common transaction only because
+// SameIDButDoubted reports whether two members have the same settled ID, and need a common transaction only because
 // one of them is doubted. If none is found, the usual cause is not foreign data, but a member that lags behind the
 // other's retained logs.
-func (c Card) DiffersOnlyByDoubt(other Card) bool {
+func (c Card) SameIDButDoubted(other Card) bool {
 	sameLineage := c.sameID(other) && c.Settled && other.Settled
 	isFenced := c.ReplacedBy != nil || other.ReplacedBy != nil
-	// A sole voter may have writes of its own, whatever its zxid. While it serves, no advice discards them.
+	// A sole voter may have writes of its own, whatever its zxid. If it serves, the advice is to wipe its peer.
 	mayHaveForked := c.Disputed || other.Disputed || c.SoleVoter || (other.SoleVoter && !other.Serving)
 	return sameLineage && (c.Doubted || other.Doubted) && !isFenced && !mayHaveForked
 }
 
-// ExplainUnverified describes two members for which DiffersOnlyByDoubt holds and that have no common transaction.
+// ExplainUnverified describes two members for which SameIDButDoubted holds and that have no common transaction.
 // Both report the same text and steps, so they never advise wiping each other. The server ownID must not be serving.
 func ExplainUnverified(ownID int64, own Card, otherID int64, other Card) (text string, steps []string) {
 	newerID, newer, olderID, older := ownID, own, otherID, other
@@ -35,10 +35,10 @@ func ExplainUnverified(ownID int64, own Card, otherID int64, other Card) (text s
 		newerID, comparison, olderID, newer.Zxid, older.Zxid, doubtedID)
 
 	const wipe = "stop it, move its version-2 directories away and start it again"
-	fix := fmt.Sprintf("Otherwise start all voters. If server %d still does not serve, %s while server %d is running.",
-		olderID, wipe, newerID)
+	fix := fmt.Sprintf("If no files were replaced, start all voters. "+
+		"If server %d still does not serve, %s while server %d is running.", olderID, wipe, newerID)
 	if other.Serving {
-		fix = fmt.Sprintf("Otherwise resync server %d from the serving ensemble: %s.", ownID, wipe)
+		fix = fmt.Sprintf("If no files were replaced, resync server %d from the serving ensemble: %s.", ownID, wipe)
 	}
 	return text, []string{AdviceCompareFirst, fix}
 }

@@ -232,7 +232,7 @@ func (r *role) adopt(before, committed, seen *quorum.Config) {
 	}
 	was, _ := before.Member(r.opt.Sid)
 	is, ok := committed.Member(r.opt.Sid)
-	if ok && !slices.Equal(was.Addrs, is.Addrs) { // the role may not change: a single voter is re-elected at once
+	if ok && !slices.Equal(was.Addrs, is.Addrs) { // a single voter keeps its role, so nothing else reopens the port
 		r.listener.reopen()
 	}
 	if ok && r.opt.ClientPort != nil && (changed(was.Client, is.Client) || changed(was.Secure, is.Secure) || r.clientPort.pending.Load()) {

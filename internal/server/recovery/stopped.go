@@ -69,7 +69,8 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, fi
 		return "", unchanged(err)
 	}
 	if s.hasRecoveredFrom(gone) {
-		warn("if the earlier recovery was a rehearsal, wipe this server before you start it. " +
+		warn("if the earlier recovery was a rehearsal, and another survivor has the real data, " +
+			"back up and wipe this server before you start it. " +
 			"Rehearsal data can win the election, and the other survivors then discard every write since. " +
 			s.describe(s.former))
 		return fmt.Sprintf("This server has already recovered without the servers %v. Nothing was changed.", gone.ids()), nil
@@ -245,7 +246,8 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 		}
 	}
 	if !list.IsVoter(s.cfg.Ensemble.ServerID) {
-		lines = append(lines, "This server is listed as an observer, so its data is ignored. If it has the newest data, make it a participant.")
+		lines = append(lines, "This server is listed as an observer, so its data is ignored, "+
+			"and writes that only it has are discarded. If it has the newest data, make it a participant.")
 	}
 	return strings.Join(lines, "\n")
 }

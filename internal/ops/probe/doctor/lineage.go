@@ -201,7 +201,7 @@ func (s *server) isUnverified(other *server) bool {
 	if s.history == nil || other.history == nil {
 		return false
 	}
-	return s.card().DiffersOnlyByDoubt(other.servingCard()) && s.history.relationTo(other.history) == lineage.Unproven
+	return s.card().SameIDButDoubted(other.servingCard()) && s.history.relationTo(other.history) == lineage.Unproven
 }
 
 // servingCard returns the card with the field Serving, which neither the files nor diag provide.

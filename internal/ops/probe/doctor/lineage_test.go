@@ -77,7 +77,7 @@ func TestSeededMember(t *testing.T) {
 		offline(t).finds(files(e), "error lineage .*zoo1.cfg: server.1 .* has a higher zxid .* does not describe")
 		e.Start(2, 3)
 		e.Leader()
-		const resyncOnlyIt = `Otherwise\s+resync\s+server.1\s`
+		const resyncOnlyIt = `resync\s+server.1\s`
 		has(t, newClinic(t, "server", "peers").finds(files(e), "error lineage .*zoo1.cfg: .* cannot be verified"), resyncOnlyIt)
 		e.Start(1)
 		e.Server(1).Log.Await(t, "resync server 1")
