@@ -96,7 +96,7 @@ func (c *Client) AddAuth(ctx context.Context, scheme string, data []byte) error 
 // must hold c.mu.
 func (c *Client) authAnswered(code proto.Code) error {
 	if len(c.authSent) == 0 {
-		return &errProtocol{"reply to a credential, and none was shown"}
+		return &errProtocol{"unexpected auth reply: no auth request is pending"}
 	}
 	a := c.authSent[0]
 	c.authSent = c.authSent[1:]

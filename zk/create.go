@@ -53,7 +53,7 @@ func ttlFlags(flags CreateFlags, ttl time.Duration) (int32, error) {
 	case Sequential:
 		return proto.FlagPersistentSeqWithTTL, nil
 	}
-	return 0, errors.New("a znode with a ttl may be sequential and nothing else")
+	return 0, errors.New("a ttl cannot be combined with any flag other than Sequential")
 }
 
 // prepareCreate validates the arguments of a create and returns the server path.

@@ -63,7 +63,7 @@ func readFrame(conn io.Reader, limit uint32) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head[:])
 	if n > limit {
-		return nil, &errProtocol{fmt.Sprintf("no ZooKeeper server responds with %q", head)}
+		return nil, &errProtocol{fmt.Sprintf("not a ZooKeeper client port, since the response begins with %q", head)}
 	}
 	body := make([]byte, n)
 	_, err := io.ReadFull(conn, body)

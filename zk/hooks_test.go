@@ -73,7 +73,7 @@ func TestLogger(t *testing.T) {
 		c.Detach()
 		for _, text := range []string{
 			`connected" server=one:2181`, `new server list" servers=[two:2181]`, `connection lost" server=one:2181`,
-			`cannot connect" server=two:2181`, `session over"`,
+			`cannot connect" server=two:2181`, `session ended"`,
 		} {
 			if !strings.Contains(log.String(), `msg="zk: `+text) {
 				t.Errorf("the log lacks %s:\n%s", text, &log)

@@ -119,7 +119,7 @@ func (c *Client) keeperRecord(o *Op) (jute.Record, error) {
 	case o.limit < 1 && (o.code == proto.OpRemoveRecursive || o.code == proto.OpListRecursive):
 		return nil, o.invalid(errors.New("the limit must be at least 1"))
 	case o.list.Kind > proto.ListEphemeral:
-		return nil, o.invalid(errors.New("the kind of children is unknown"))
+		return nil, o.invalid(errors.New("unknown Kind in the list options"))
 	}
 	switch o.code {
 	case proto.OpCreateIfNotExists:
@@ -142,7 +142,7 @@ func (res *OpResult) decodeList(c *jute.Coder) {
 	var r proto.NamesStats
 	r.Fields(c)
 	if n := len(r.Names); len(r.Stats) > 0 && len(r.Stats) != n || len(r.Data) > 0 && len(r.Data) != n {
-		c.Fail(errors.New("the lists differ in length"))
+		c.Fail(errors.New("the response has different numbers of names, stats and values"))
 	}
 	res.Names, res.Stat, res.Stats, res.Values = r.Names, r.Stat, r.Stats, r.Data
 }

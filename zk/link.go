@@ -182,7 +182,7 @@ func (c *Client) received(h *proto.ReplyHeader, body []byte) error {
 func (c *Client) reply(h *proto.ReplyHeader, body []byte) error {
 	r := c.inFlight.front()
 	if r == nil {
-		return &errProtocol{fmt.Sprintf("reply to xid %d, and nothing was asked", h.Xid)}
+		return &errProtocol{fmt.Sprintf("unexpected reply to xid %d: no request is pending", h.Xid)}
 	}
 	if r.xid != h.Xid {
 		return &errProtocol{fmt.Sprintf("reply to xid %d, xid %d is due", h.Xid, r.xid)}

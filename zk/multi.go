@@ -39,7 +39,7 @@ func (c *Client) multi(ctx context.Context, code proto.OpCode, ops []Op) *Future
 		case o.asyncOnly():
 			err = o.invalid(errors.New("the operation is valid only for Async"))
 		case o.reads() != (code == proto.OpMultiRead):
-			err = o.invalid(errors.New("reads and writes do not mix"))
+			err = o.invalid(errors.New("a multi cannot mix reads and writes"))
 		}
 		req.ops[i] = subRequest{code: o.code, path: o.path, rec: rec}
 		if e, failed := errors.AsType[*Error](err); failed {

@@ -172,7 +172,7 @@ func (res *OpResult) decode(c *jute.Coder, op proto.OpCode) {
 			res.Err = code
 		}
 	default:
-		c.Fail(fmt.Errorf("result of type %d", int32(op)))
+		c.Fail(fmt.Errorf("unexpected result type %d", int32(op)))
 	}
 }
 

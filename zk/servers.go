@@ -119,13 +119,13 @@ func parseServer(h string) (string, error) {
 		host = h[1:end]
 		rest := h[end+1:]
 		if rest != "" && rest[0] != ':' {
-			return "", fmt.Errorf("%q: text behind the bracket", h)
+			return "", fmt.Errorf("%q: unexpected text after the closing bracket", h)
 		}
 		port = strings.TrimPrefix(rest, ":")
 	case strings.Contains(h, "::") || colons >= 7:
 		return "", fmt.Errorf("%q: an IPv6 address needs brackets: [::1]:%s", h, defaultPort)
 	case colons > 1:
-		return "", fmt.Errorf("%q: one port for each server, that for clients", h)
+		return "", fmt.Errorf("%q: too many ports: specify only the client port", h)
 	default:
 		host, port, _ = strings.Cut(h, ":")
 	}
@@ -133,7 +133,7 @@ func parseServer(h string) (string, error) {
 		return "", fmt.Errorf("%q: no host", h)
 	}
 	if strings.ContainsAny(host, "[]") {
-		return "", fmt.Errorf("%q: a host has no brackets in it", h)
+		return "", fmt.Errorf("%q: unexpected bracket in the hostname", h)
 	}
 	port = cmp.Or(port, defaultPort)
 	if err := checkPort(port); err != nil {

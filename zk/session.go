@@ -287,5 +287,5 @@ func (c *Client) die(why error) {
 		a.settle(why)
 	}
 	c.auths = nil
-	c.log.Info("zk: session over", "session", c.session, "state", state, "err", why)
+	c.log.Info("zk: session ended", "session", c.session, "state", state, "err", why)
 }

@@ -358,7 +358,8 @@ func TestBrokenServers(t *testing.T) {
 		{"event cut short", func(fc *fakeConn, xid int32) {
 			fc.reply(proto.XidEvent, 1, 0, &proto.Number{N: 1})
 		}, "watch event"},
-		{"answer to no credential", func(fc *fakeConn, xid int32) { fc.reply(proto.XidAuth, 0, 0, nil) }, "none was shown"},
+		{"answer to no credential", func(fc *fakeConn, xid int32) { fc.reply(proto.XidAuth, 0, 0, nil) },
+			"no auth request is pending"},
 		{"end of the stream", func(fc *fakeConn, xid int32) { fc.Close() }, "EOF"},
 	}
 	for _, tc := range cases {

@@ -259,7 +259,7 @@ func (c *Client) Detach() {
 // to abandon a session that no server will resume. Expire does not contact the servers;
 // to end the session there too, use [Client.EndSession].
 func (c *Client) Expire() {
-	c.kill(fmt.Errorf("%w: the client has given it up", ErrSessionExpired))
+	c.kill(fmt.Errorf("%w: the client abandoned the session", ErrSessionExpired))
 	<-c.done
 }
 

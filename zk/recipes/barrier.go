@@ -222,11 +222,12 @@ func (b *DoubleBarrier) list(ctx context.Context) ([]string, error) {
 		return name == readyName || memberName.MatchString(name)
 	}))
 	if errors.Is(err, zk.ErrNoAuth) {
-		return nil, fmt.Errorf("%w: a child of %s is no member of the barrier, and cannot be read: %w", ErrMalformed, b.path, err)
+		return nil, fmt.Errorf("%w: a child of %s is not a member of the barrier, and cannot be read: %w",
+			ErrMalformed, b.path, err)
 	}
 	for _, n := range others {
 		if n.Stat.EphemeralOwner == 0 {
-			return nil, fmt.Errorf("%w: %s is no member of the barrier: move it elsewhere", ErrMalformed, n.Path)
+			return nil, fmt.Errorf("%w: %s is not a member of the barrier: move it elsewhere", ErrMalformed, n.Path)
 		}
 	}
 	return names, err

@@ -114,7 +114,8 @@ func (r *receipts) commitWithout(ctx context.Context, ch change) error {
 		} else if err == nil || lost == nil || len(results) == 0 {
 			return err
 		}
-		return fmt.Errorf("%w: %s takes no receipts: %v", ErrUnknownOutcome, r.path, lost)
+		return fmt.Errorf("%w: cannot create a receipt znode under %s to verify the write: %v",
+			ErrUnknownOutcome, r.path, lost)
 	})
 }
 

@@ -36,7 +36,8 @@ func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts
 	name, data := m.ID, m.Data
 	if b.layout == Kazoo {
 		if len(data) > 0 {
-			return nil, fmt.Errorf("recipes: a member of kazoo's party has no data: %w", errors.ErrUnsupported)
+			return nil, fmt.Errorf("recipes: a group member cannot have data in the Kazoo layout: %w",
+				errors.ErrUnsupported)
 		}
 		name, data = b.layout.uuid()+partySuffix, []byte(m.ID)
 	}
@@ -94,7 +95,7 @@ func (g *Group) Err() error {
 	}
 	for _, n := range g.cache.Nodes() {
 		if _, member := g.layout.member(&n); !member && n.Stat.EphemeralOwner != 0 {
-			return fmt.Errorf("%w: %s is no member of a group with the layout Kazoo", ErrMalformed, n.Path)
+			return fmt.Errorf("%w: %s is not a group member in the Kazoo layout", ErrMalformed, n.Path)
 		}
 	}
 	return nil

@@ -33,7 +33,8 @@ func newQueue(b base, kind queueKind) *queue {
 	if b.layout == Kazoo {
 		q.prefix = kazooItem
 		if kind == delayQueue || kind == idQueue {
-			q.invalid = fmt.Errorf("recipes: kazoo has no such queue: %w", errors.ErrUnsupported)
+			q.invalid = fmt.Errorf("recipes: the Kazoo layout does not support this queue type: %w",
+				errors.ErrUnsupported)
 		}
 		q.kind = priorityQueue // any producer may give a priority
 	}

@@ -111,7 +111,8 @@ func (it *Item) successor(ctx context.Context, delay time.Duration) (change, err
 	if slices.ContainsFunc(acl, func(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }) {
 		// The server has hidden a password's hash.
 		if acl = q.acl; slices.Equal(acl, zk.OpenACL) {
-			return change{}, fmt.Errorf("recipes: the ACL of %s is hidden, and its copy would be open to all (see recipes.WithACL): %w", q.child(name), zk.ErrNoAuth)
+			return change{}, fmt.Errorf("recipes: the server masks the ACL of %s, "+
+				"so the requeued item would be open to everyone (see recipes.WithACL): %w", q.child(name), zk.ErrNoAuth)
 		}
 	}
 	label := q.label(name)
@@ -155,7 +156,8 @@ func (it *Item) process(ctx context.Context, work func(context.Context, *Item) e
 		err = it.Release(it.ctx)
 	}
 	if errors.Is(err, context.DeadlineExceeded) { // the end continues in the background
-		return errors.Join(failure, fmt.Errorf("%w: no server has confirmed the end of an item", ErrUnknownOutcome)), nil
+		return errors.Join(failure, fmt.Errorf("%w: no server has confirmed the outcome for a queue item",
+			ErrUnknownOutcome)), nil
 	}
 	return failure, err
 }
