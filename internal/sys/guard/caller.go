@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-var errGuardDied = errors.New("the guard of the command has died, so the command was killed")
+var errGuardDied = errors.New("the command was killed because its supervisor process died")
 
 // The guard sends reports over a link. The caller answers each with a permit, but for the last.
 type report struct {
@@ -37,7 +37,7 @@ func (c Command) run(ctx context.Context, interrupted func() bool) (int, error) 
 	guard := &exec.Cmd{Env: c.Env, Stdin: c.Stdin, Stdout: c.Stdout, Stderr: c.Stderr}
 	f, link, err := startGuard(guard, append([]string{c.Path}, c.Args...))
 	if err != nil {
-		return 0, fmt.Errorf("cannot start the guard of the command: %w", err)
+		return 0, fmt.Errorf("cannot start the command's supervisor process: %w", err)
 	}
 	defer guard.Wait()
 	defer f.close()

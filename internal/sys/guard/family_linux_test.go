@@ -119,7 +119,7 @@ func TestProcessOfAnotherUser(t *testing.T) {
 }
 
 func TestNoStartWithoutATableOfProcesses(t *testing.T) {
-	if _, err := newScene(t, "blind").command().Run(t.Context()); !strings.Contains(fmt.Sprint(err), "table of processes") {
+	if _, err := newScene(t, "blind").command().Run(t.Context()); !strings.Contains(fmt.Sprint(err), "process list") {
 		t.Error(err)
 	}
 }

@@ -53,7 +53,7 @@ type family struct {
 func (f *family) start(path string, args []string) (<-chan ending, error) {
 	table, _ := system.processes()
 	if !slices.ContainsFunc(table, func(p process) bool { return p.pid == f.guard && p.parent == os.Getppid() }) {
-		return nil, errors.New("the table of processes cannot be read, so it could not be stopped")
+		return nil, errors.New("cannot read the process list, which is needed to stop the program if the lock is lost")
 	}
 	if system.adopt() != nil {
 		fd, err := f.openPipe()

@@ -49,7 +49,7 @@ func (f *File) Put(b []byte) (Block, error) {
 		return Block{held: append([]byte{}, b...)}, nil
 	}
 	if _, err := f.disk.WriteAt(b, f.size); err != nil {
-		return Block{}, fmt.Errorf("the temporary file: %w (TMPDIR names another directory)", err)
+		return Block{}, fmt.Errorf("cannot write a temporary file: %w (set TMPDIR to use another directory)", err)
 	}
 	f.size += int64(len(b))
 	return Block{offset: f.size - int64(len(b)), size: len(b)}, nil
@@ -62,7 +62,7 @@ func (f *File) Get(at Block) ([]byte, error) {
 	}
 	b := make([]byte, at.size)
 	if _, err := f.disk.ReadAt(b, at.offset); err != nil {
-		return nil, fmt.Errorf("the temporary file: %w", err)
+		return nil, fmt.Errorf("cannot read a temporary file: %w", err)
 	}
 	return b, nil
 }

@@ -73,7 +73,7 @@ func (a account) give(f *os.File) {
 	}
 	if err != nil {
 		warnOnce.Do(func() {
-			Warn(fmt.Sprintf("root cannot give %s and later files to user %d, who may not be able to use them: %v",
+			Warn(fmt.Sprintf("root cannot chown %s and later files to user %d, who may not be able to use them: %v",
 				f.Name(), a.uid, err))
 		})
 	}

@@ -19,7 +19,7 @@ func checkCapabilities() error {
 	var sets [2]unix.CapUserData
 	err := unix.Capget(&header, &sets[0])
 	if err == nil && sets[0].Effective&needed != needed {
-		return errors.New("without CAP_DAC_OVERRIDE and CAP_FOWNER, root could no longer use them itself")
+		return errors.New("without CAP_DAC_OVERRIDE and CAP_FOWNER, root would lose access to the files")
 	}
 	return nil
 }

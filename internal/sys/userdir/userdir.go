@@ -24,7 +24,7 @@ import (
 var Warn = func(text string) { fmt.Fprintln(os.Stderr, "paddock: warning:", text) }
 
 // ErrUnsafe means that a name leads to a place where the user who controls the name could not write.
-var ErrUnsafe = errors.New("root does not write there for that user")
+var ErrUnsafe = errors.New("refusing to write as root to a path that another user controls")
 
 var trustsRootsLinks atomic.Bool
 
