@@ -60,7 +60,7 @@ func ContinueWriteLog(path string, file io.Writer) (*WriteLog, error) {
 	}
 	info, err := os.Stat(path)
 	if err == nil && info.Size() > 0 && len(earlier.callers) == 0 { // the rotation would remove it in the end
-		return nil, fmt.Errorf("%s exists, and is not a write log", path)
+		return nil, fmt.Errorf("%s exists, but was not written by --write-log", path)
 	}
 	return &WriteLog{file: file, older: earlier.callers}, nil
 }
