@@ -96,13 +96,14 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 	checkTrust := func(sent []*x509.Certificate, p purpose) [][]*x509.Certificate {
 		chains, err := st.of(p).trust.verify(sent, p, time.Now())
 		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
-			add(p, false, err, "the own "+st.of(p).files.Trust.String()+" refuses it",
+			add(p, false, err, "this server's own "+st.of(p).files.Trust.String()+" refuses it",
 				"Members with this trust store refuse the server. Get a certificate from a CA that they trust, add its CA to every trust store, or add the missing issuers to the key store.")
 		} else if err != nil {
 			add(p, true, err, "the other members will refuse it", adviceIssue)
 		} else {
 			add(p, false, s.revocation.check(ctx, chains), "the other members will refuse it",
-				"Issue a certificate whose status they can get, or turn off "+set.Key("crl")+" and "+set.Key("ocsp")+".")
+				"Issue a certificate whose revocation status the other members can check, or turn off "+
+					set.Key("crl")+" and "+set.Key("ocsp")+".")
 		}
 		return chains
 	}

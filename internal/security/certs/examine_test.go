@@ -45,10 +45,10 @@ func TestHandshakeWithTheOwnStores(t *testing.T) {
 		"only for a server":  {memberSettings(ca, serverOnly), "true .*lacks clientAuth"},
 		"never asked for":    {with(memberSettings(ca, serverOnly), func(s *tlsconf.Settings) { s.ClientAuth = "none" }), ""},
 		"only for a client":  {memberSettings(ca, clientOnly), "true .*lacks serverAuth"},
-		"another authority":  {memberSettings(ca, foreign), `false .*the own ssl.quorum.trustStore .* refuses it.*"CN=foreign"`},
+		"another authority":  {memberSettings(ca, foreign), `false .* own ssl.quorum.trustStore .* refuses it.*"CN=foreign"`},
 		"without its issuer": {memberSettings(ca, alone), `false .*refuses it.*"CN=issuer"`},
 		"expired issuer":     {memberSettings(ca, ca.Intermediate("issuer", expired).Issue("own")), `true .*"CN=issuer" expired`},
-		"status unknown":     {with(memberSettings(ca, named), func(s *tlsconf.Settings) { s.CRL = true }), "false .*names no source"},
+		"status unknown":     {with(memberSettings(ca, named), func(s *tlsconf.Settings) { s.CRL = true }), "false .*no CRL or OCSP"},
 
 		"clients have their own authority": {settingsOf(ca, foreign), ""},
 		"clients may have the issuer":      {settingsOf(ca, alone), ""},

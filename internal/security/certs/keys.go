@@ -55,7 +55,8 @@ func (st *stores) addKeys(c *contents, now time.Time) error {
 	case len(c.odd) > 0:
 		return c.withOdd(errors.New("no key can be used"))
 	}
-	return errors.New("the file has no private key: name one that has, and put a separate certificate in certificatePath")
+	return errors.New("the file has no private key: specify a file that contains the key, " +
+		"and put a separate certificate in certificatePath")
 }
 
 // withoutCertificate is the error of a key that none of certs is for.
@@ -64,7 +65,8 @@ func withoutCertificate(certs []*x509.Certificate) error {
 	if len(certs) == 0 {
 		return errors.New(text + ": add it, or name its file in certificatePath")
 	}
-	return fmt.Errorf("%s: that of %q is for another key; use the key and the certificate of one pair", text, certs[0].Subject)
+	return fmt.Errorf("%s: the certificate of %q is for another key; use a matching key and certificate",
+		text, certs[0].Subject)
 }
 
 func certifies(cert *x509.Certificate, key crypto.Signer) bool {

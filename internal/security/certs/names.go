@@ -70,7 +70,7 @@ func selfIssued(cert *x509.Certificate) bool {
 // constraints holds the bases of an authority's name constraints, each a GeneralName.
 type constraints struct{ permitted, excluded []asn1.RawValue }
 
-var errConstraints = errors.New("they are malformed, or have a minimum or a maximum")
+var errConstraints = errors.New("they are malformed, or set a minimum or a maximum, which is not supported")
 
 func parseConstraints(der []byte) (c constraints, err error) {
 	var lists []asn1.RawValue

@@ -82,7 +82,7 @@ func (r *revocation) ask(ctx context.Context, cert, issuer *x509.Certificate) (s
 		failures = append(failures, fmt.Sprintf("CRL %s: %v", url, err))
 	}
 	if len(failures) == 0 {
-		return nil, errors.New("it names no source for the enabled checks")
+		return nil, errors.New("the certificate has no CRL or OCSP URL for the enabled revocation checks")
 	}
 	return nil, errors.New(strings.Join(failures, "; "))
 }

@@ -124,7 +124,7 @@ func TestRevokedIssuerEndsResumption(t *testing.T) {
 	settings.CRL = true
 	s := open(t, settings)
 	server := s.Server()
-	handshake(t, server, ca.Client(own), "names no source")
+	handshake(t, server, ca.Client(own), "no CRL or OCSP URL")
 	handshake(t, server, peer, "")
 	if !handshake(t, server, peer, "").server.ConnectionState().DidResume {
 		t.Error("the session was not resumed")

@@ -113,21 +113,23 @@ func readKeys(s tlsconf.Store) (contents, error) {
 		return c, err
 	}
 	if err != nil {
-		return c, fmt.Errorf("the first file: %w", err)
+		return c, fmt.Errorf("the key file: %w", err)
 	}
 	if len(c.keys)+len(c.odd) == 0 {
-		return c, errors.New("the first file has no private key: location names the key, and certificatePath the certificate")
+		return c, errors.New("the key file has no private key: set keyStore.location to the key, " +
+			"and certificatePath to the certificate")
 	}
 	second, err := readStore(tlsconf.Store{Location: s.CertificatePath, Type: "PEM"}, false)
 	if err != nil {
-		return c, fmt.Errorf("the second file, which must be PEM: %w", err)
+		return c, fmt.Errorf("the certificatePath file, which must be PEM: %w", err)
 	}
 	if len(second.certs)+len(second.odd) == 0 {
-		return c, errors.New("the second file has no certificate: location names the key, and certificatePath the certificate")
+		return c, errors.New("the certificatePath file has no certificate: set keyStore.location to the key, " +
+			"and certificatePath to the certificate")
 	}
 	c.certs = second.certs
 	for _, e := range second.odd {
-		c.skip("the second file", e.err)
+		c.skip("the certificatePath file", e.err)
 	}
 	return c, nil
 }

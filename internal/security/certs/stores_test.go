@@ -332,13 +332,13 @@ func TestKeyAndCertificateInTwoFiles(t *testing.T) {
 	own, other := pairOf(t, ca.Intermediate("issuer").Issue("own")), pairOf(t, ca.Issue("other"))
 	for name, tc := range map[string]struct{ key, cert, want string }{
 		"a pair":         {own.Location, own.CertificatePath, ""},
-		"swapped":        {own.CertificatePath, own.Location, "location names the key, and certificatePath the certificate"},
+		"swapped":        {own.CertificatePath, own.Location, "location to the key, and certificatePath to the"},
 		"of two pairs":   {own.Location, other.CertificatePath, other.CertificatePath + ": no key can be used; PEM block 1: there is no certificate"},
 		"only the key":   {own.Location, "", "name its file in certificatePath"},
-		"the key twice":  {own.Location, own.Location, "the second file has no certificate"},
-		"no first file":  {"absent", own.CertificatePath, "the first file: "},
+		"the key twice":  {own.Location, own.Location, "the certificatePath file has no certificate"},
+		"no first file":  {"absent", own.CertificatePath, "the key file: "},
 		"no key":         {"", own.CertificatePath, "ssl.keyStore.location is not set"},
-		"no second file": {own.Location, "absent", "and absent: the second file"},
+		"no second file": {own.Location, "absent", "and absent: the certificatePath file"},
 		"not PEM":        {own.Location, "testdata/both.p12", "must be PEM"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -55,7 +55,7 @@ func (c *Client) Next(challenge []byte) ([]byte, error) {
 	}
 	c.sent = nil
 	if _, err := fromServer.unwrapLayer(a.SubKey, challenge); err != nil {
-		return nil, fmt.Errorf("the server did not prove to be %s: %w", c.service, err)
+		return nil, fmt.Errorf("the server failed to authenticate as %s: %w", c.service, err)
 	}
 	response, err := fromClient.wrap(a.SubKey, uint32(a.SeqNumber), noLayer)
 	c.done = err == nil

@@ -143,7 +143,7 @@ func (k *kdcs) addrs(ctx context.Context, realm, network string) (addrs []string
 		}
 	}
 	if len(addrs) == 0 && err == nil {
-		err = errors.New("DNS names none")
+		err = errors.New("no SRV records found in DNS")
 	}
 	return addrs, err
 }

@@ -267,7 +267,7 @@ func TestKDCsInDNS(t *testing.T) {
 		}
 	}
 	_, err := k.routes(t.Context(), "C.TEST", 100)
-	wantError(t, err, "(DNS names none): add a line kdc")
+	wantError(t, err, "(no SRV records found in DNS): add a line kdc")
 	k.conf.LibDefaults.DNSLookupKDC = false
 	_, err = k.routes(t.Context(), "B.TEST", 100)
 	wantError(t, err, "dns_lookup_kdc is false")

@@ -95,5 +95,5 @@ func (s *Settings) clientAuth() (tls.ClientAuthType, error) {
 	case "none":
 		return tls.NoClientCert, nil
 	}
-	return 0, fmt.Errorf("%s is %q: want need, want or none", s.Key("clientAuth"), s.ClientAuth)
+	return 0, fmt.Errorf(`%s is %q: must be "need", "want" or "none"`, s.Key("clientAuth"), s.ClientAuth)
 }
