@@ -14,7 +14,7 @@ const BackupCommand = `"paddock backup --from ` + UsualConfig + ` --uncommitted 
 func (c Card) String() string {
 	switch {
 	case c.Seed():
-		return fmt.Sprintf("%s, which no ensemble has served", c.Origin)
+		return fmt.Sprintf("%s, which has never been used by an ensemble", c.Origin)
 	case c.SoleVoter:
 		return fmt.Sprintf("lineage %s with writes up to zxid %s that were acknowledged by a single-voter ensemble", c.ID, c.Zxid)
 	case c.Doubted && c.Settled:

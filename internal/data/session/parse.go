@@ -17,5 +17,5 @@ func ParseID(s string) (proto.SessionID, error) {
 	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
 		return proto.SessionID(n), nil
 	}
-	return 0, fmt.Errorf("%.40q is no session id: want a hexadecimal number such as 0x100000a3f2c0001", s)
+	return 0, fmt.Errorf("%.40q is not a session ID: expected a hexadecimal number such as 0x100000a3f2c0001", s)
 }

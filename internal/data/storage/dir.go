@@ -79,7 +79,8 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("storage: unknown snapshot compression %q (want gz, snappy or nothing)", o.Compression)
 	}
 	watcher := vfs.NewWatcher(max(o.FsyncWarning, time.Second), func(c vfs.Call) {
-		o.Logger.Warn("the disk hangs: a call has not returned yet", "call", c.What, "file", c.Name, "for", time.Since(c.Since).Round(time.Millisecond))
+		o.Logger.Warn("the disk hangs: an I/O system call has not returned yet",
+			"call", c.What, "file", c.Name, "for", time.Since(c.Since).Round(time.Millisecond))
 	})
 	s := &Store{
 		opt:     o,

@@ -112,7 +112,8 @@ func (s *Store) keep(k ReplacedData, fill func(dirs []string) error) (ReplacedDa
 	}
 	surplus := s.surplus(k)
 	if len(surplus) > 0 {
-		s.log.Info("made room: removed replaced files before their day was over (low disk space)", "dirs", surplus)
+		s.log.Info("made room: removed saved copies of replaced files before the end of their one-day retention "+
+			"(low disk space)", "dirs", surplus)
 	}
 	return k, s.dropKept(func(old ReplacedData) bool { return slices.Contains(surplus, old.Dirs[0]) })
 }
@@ -335,7 +336,8 @@ func (s *Store) yieldKept(why error) bool {
 		return false
 	}
 	s.removals.Add(1)
-	s.log.Warn("made room: removed replaced data before its day was over (low disk space)", "dir", k.Dirs[0], "zxid", k.Zxid, "why", why)
+	s.log.Warn("made room: removed a saved copy of replaced data before the end of its one-day retention "+
+		"(low disk space)", "dir", k.Dirs[0], "zxid", k.Zxid, "why", why)
 	return true
 }
 

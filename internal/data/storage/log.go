@@ -117,7 +117,8 @@ func (l *Log) Append(b *Batch) error {
 		return l.err
 	}
 	if b.First <= l.last {
-		return l.fail(fmt.Errorf("storage: transaction %s after %s", b.First, l.last))
+		return l.fail(fmt.Errorf("storage: transaction %s is out of order: the log already ends at %s",
+			b.First, l.last))
 	}
 	l.beginIO()
 	defer l.busySince.Store(0)

@@ -154,7 +154,7 @@ func (r *logReader) header() (bool, error) {
 		return false, nil
 	case len(head) < logHeaderSize:
 		if !bytes.HasPrefix(logHeader, head) {
-			return false, r.corrupt(0, nil, "this is not the start of a log's header")
+			return false, r.corrupt(0, nil, "invalid transaction log header")
 		}
 		r.end.shortHeader = true
 		r.end.Torn, r.end.TornBytes = "the file ends inside its header", int64(len(head))

@@ -83,7 +83,7 @@ func (r *snapReader) seal() error {
 		return r.corrupt(nil, "checksum mismatch: the snapshot has %x, computed %x", got, want)
 	}
 	if !bytes.Equal(b[8:], slashPath) {
-		return r.corrupt(nil, "the seal's end marker is invalid")
+		return r.corrupt(nil, "invalid end marker after the checksum")
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (r *snapReader) rest() error {
 		b = b[8+sealSize:]
 	}
 	if len(b) != 0 {
-		return r.corrupt(nil, "what follows the znodes is neither a digest nor a last zxid with a valid seal")
+		return r.corrupt(nil, "unexpected data after the znodes: not a digest or a last zxid with a valid checksum")
 	}
 	return nil
 }

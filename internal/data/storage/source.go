@@ -121,7 +121,7 @@ func (s *Source) Load(sink Sink, until proto.Zxid) (Recovered, error) {
 	}
 	rec, err := load(&untilSink{Sink: sink, until: until}, until)
 	if err == nil && until != Latest && rec.LastZxid != until {
-		err = fmt.Errorf("%w: %s; the files have %s before it", ErrNoSuchZxid, until, rec.LastZxid)
+		err = fmt.Errorf("%w: %s; the closest earlier zxid in the files is %s", ErrNoSuchZxid, until, rec.LastZxid)
 	}
 	return rec, err
 }
@@ -162,7 +162,8 @@ func (r *recovery) readOnly() error {
 	err := r.makePlan()
 	switch {
 	case r.plan.Nothing && r.until != Latest:
-		return fmt.Errorf("%w in %s is as old as %s%s", ErrNoSnapshot, r.store.snapDir, r.until, AdviceWithoutSnapshot(r.plan.Logs))
+		return fmt.Errorf("%w in %s is at or before zxid %s%s",
+			ErrNoSnapshot, r.store.snapDir, r.until, AdviceWithoutSnapshot(r.plan.Logs))
 	case r.plan.Nothing:
 		return fmt.Errorf("%w in %s%s", ErrNoSnapshot, r.store.snapDir, AdviceWithoutSnapshot(r.plan.Logs))
 	case err != nil:

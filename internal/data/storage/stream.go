@@ -15,7 +15,7 @@ import (
 // checksum; the next packet follows at once.
 const streamSignature = "BenWasHere"
 
-const hintStream = "the connection is closed and the tree requested again"
+const hintStream = "closing the connection and requesting the snapshot again"
 
 // StreamWriter sends one tree, in the order of a SnapshotWriter: Sessions, ACLs,
 // Node for the root and then parents before children, Finish. It keeps its

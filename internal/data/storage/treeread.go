@@ -225,7 +225,7 @@ func (r *treeReader) nodes() error {
 		}
 		path := b[4 : 4+pathLen : 4+pathLen]
 		if (pathLen == 0) != (r.info.Nodes == 0) || pathLen > 0 && path[0] != '/' {
-			return r.corrupt(nil, "path %q in the place of znode %d", path, r.info.Nodes)
+			return r.corrupt(nil, "invalid path %q for znode number %d", path, r.info.Nodes)
 		}
 		b = b[4+pathLen+4:]
 		data := b[:dataLen:dataLen]

@@ -81,7 +81,7 @@ func (s *Store) Supersede(z proto.Zxid) error {
 	if err := s.supersede(z); err != nil {
 		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, no more writes are accepted: %w", z, err))
 	}
-	s.log.Info("a snapshot has replaced the log", "zxid", z)
+	s.log.Info("replaced the transaction log with a snapshot", "zxid", z)
 	return s.txns.resume(z, Backlog{}, 0)
 }
 

@@ -175,8 +175,12 @@ func TestTruncate(t *testing.T) {
 		{"to the end before such a hole", bareJump, at(1, 5), at(1, 5), "log.100000001 snapshot.0", ""},
 		{"between epochs, a tree was taken over there", jumpPast, at(2, 9), 0, "", "only those up to 0x200000003, and it may lack some"},
 		{"after a hole", past{snapshots: []proto.Zxid{0, at(1, 20)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), at(1, 22), "log.100000001 log.100000015 snapshot.0 snapshot.100000014", ""},
-		{"a hole that only the snapshot to be removed covers", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(1, 24)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), 0, "", "from the history between them"},
-		{"the same across epochs", past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(2, 4)}, logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(2, 1), 5}}}, at(2, 2), 0, "", "from the history between them"},
+		{"a hole that only the snapshot to be removed covers",
+			past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(1, 24)},
+				logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(1, 21), 5}}}, at(1, 22), 0, "", "taken between them"},
+		{"the same across epochs",
+			past{snapshots: []proto.Zxid{0, at(1, 20)}, fuzzy: map[proto.Zxid]proto.Zxid{at(1, 20): at(2, 4)},
+				logs: [][2]proto.Zxid{{at(1, 1), 5}, {at(2, 1), 5}}}, at(2, 2), 0, "", "taken between them"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := c.past.build(t)

@@ -165,7 +165,8 @@ func (p *truncationPlan) entry(path string, e Entry) error {
 		return nil
 	case p.gone.between(prev, e.Zxid):
 		return &GapError{File: path, Offset: e.Offset, Hint: hintGap,
-			What: fmt.Sprintf("transaction %s follows %s, and a snapshot from the history between them holds later ones", e.Zxid, prev)}
+			What: fmt.Sprintf("transaction %s follows %s, "+
+				"but a snapshot taken between them includes later transactions", e.Zxid, prev)}
 	}
 	if duplicate, err := p.check.duplicate(path, e); duplicate || err != nil {
 		return err

@@ -33,7 +33,7 @@ type Track struct {
 }
 
 // ErrTrack means that a quota text cannot be parsed.
-var ErrTrack = errors.New("not a quota text")
+var ErrTrack = errors.New("invalid quota value")
 
 // maxTrack bounds a quota text, which every write below the quota parses under the lock.
 // The four known keys need 123 bytes at most.
