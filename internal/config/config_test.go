@@ -68,11 +68,13 @@ func TestRefused(t *testing.T) {
 		{"true for Apache", "enforce.auth.enabled=1", "must be true or false; Apache's server reads anything but true as false"},
 		{"empty number", "snapCount=", "zoo.cfg:2: snapCount: is empty"},
 		{"empty yes/no", "skipACL=", "zoo.cfg:2: skipACL: is empty"},
-		{"variable", "clientPort=$PORT", "zoo.cfg:2: clientPort=$PORT: is not a whole number (nothing replaces a variable here)"},
+		{"variable", "clientPort=$PORT",
+			"zoo.cfg:2: clientPort=$PORT: is not a whole number (~ and variables are not expanded)"},
 		{"quoted directory", `dataLogDir="/x"`, `zoo.cfg:2: dataLogDir="/x": there is no such directory (quotes are a part of the value; leave them out)`},
 		{"comment behind a directory", "dataLogDir=/x # logs", "zoo.cfg:2: dataLogDir=/x # logs: there is no such directory (a comment must stand on a line of its own)"},
-		{"directory in a variable", "dataLogDir=%ZK_HOME%/x", "there is no such directory (nothing replaces a variable here)"},
-		{"home directory", "dataLogDir=~/x", "there is no such directory (nothing replaces a variable here)"},
+		{"directory in a variable", "dataLogDir=%ZK_HOME%/x",
+			"there is no such directory (~ and variables are not expanded)"},
+		{"home directory", "dataLogDir=~/x", "there is no such directory (~ and variables are not expanded)"},
 		{"address at port 0", "clientPort=0\nclientPortAddress=::1", "zoo.cfg:3: clientPortAddress=::1: is set but clientPort is 0"},
 		{"one of", "snapshot.compression.method=lz4", `zoo.cfg:2: snapshot.compression.method=lz4: must be one of "", "gz", "snappy"`},
 		{"election", "electionAlg=1", `zoo.cfg:2: electionAlg=1: must be one of "3"`},
@@ -155,11 +157,13 @@ func TestWarned(t *testing.T) {
 		{"banner", "=== ZooKeeper ===", "zoo.cfg:2: a line without a key is ignored"},
 		{"end of a DOS file", "snapCount=5\n\x1a", "zoo.cfg:3: a line without a key is ignored"},
 		{"backslash", `metricsProvider.dir=C:\zk`, "zoo.cfg:2: metricsProvider.dir loses a backslash"},
-		{"quoted text", `metricsProvider.host="x"`, `zoo.cfg:2: metricsProvider.host="x" is taken as it is (quotes are a part of the value; leave them out)`},
+		{"quoted text", `metricsProvider.host="x"`,
+			`zoo.cfg:2: metricsProvider.host="x" is used literally (quotes are a part of the value; leave them out)`},
 		{"octal", "snapCount=010", "zoo.cfg:2: snapCount=010 is 10 here; Apache's server reads most numbers that begin with 0 as octal"},
 		{"version-2", "dataLogDir=/x/version-2", "zoo.cfg:2: dataLogDir=/x/version-2 is most likely meant to be /x: "},
 		{"version-2 and a slash", "dataLogDir=/x/version-2/", "is most likely meant to be /x: "},
-		{"comment behind a digest", "DigestAuthenticationProvider.superDigest=super:x= # admin", "superDigest=**** is taken as it is (a comment must"},
+		{"comment behind a digest", "DigestAuthenticationProvider.superDigest=super:x= # admin",
+			"superDigest=**** is used literally (a comment must"},
 		{"port 0", "clientPort=0", "clientPort is 0: the server listens for no client"},
 		{"capital server", "Server.1=a:1:2", "did you mean server.1?"},
 		{"server without a dot", "server1=a:1:2", "did you mean server.1?"},
@@ -577,7 +581,7 @@ func TestDirectoryOfAnOddName(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, _, err := load(t, "dataLogDir="+odd+"\n", nil)
-	if err != nil || c.DataLogDir != odd || !strings.Contains(c.Warnings[0], "is taken as it is (quotes are") {
+	if err != nil || c.DataLogDir != odd || !strings.Contains(c.Warnings[0], "is used literally (quotes are") {
 		t.Errorf("%v, %q, %q", err, c.DataLogDir, c.Warnings)
 	}
 }

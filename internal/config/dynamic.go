@@ -95,7 +95,7 @@ func (d *Dynamic) mustWrite(c *quorum.Config) (bool, error) {
 	case d.file == "" || d.unwritable != nil && c.SameMembers(d.members):
 		return false, nil
 	case d.unwritable != nil:
-		return false, fmt.Errorf("the members have changed and cannot be written beside %s: %w", d.file, d.unwritable)
+		return false, fmt.Errorf("cannot save the new membership in the directory of %s: %w", d.file, d.unwritable)
 	}
 	return true, nil
 }

@@ -456,7 +456,7 @@ func TestNowhereToKeepMembers(t *testing.T) {
 			t.Errorf("the same members: %v", err)
 		}
 		for _, err := range []error{d.Seen(others.WithVersion(6)), d.Committed(others.WithVersion(6))} {
-			if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "beside /etc/zoo.cfg") {
+			if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "directory of /etc/zoo.cfg") {
 				t.Errorf("other members: %v", err)
 			}
 		}

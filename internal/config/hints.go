@@ -15,7 +15,7 @@ import (
 const (
 	hintComment   = " (a comment must stand on a line of its own)"
 	hintQuotes    = " (quotes are a part of the value; leave them out)"
-	hintVariable  = " (nothing replaces a variable here)"
+	hintVariable  = " (~ and variables are not expanded)"
 	hintBackslash = " (a backslash escapes the next character; write / or two of them)"
 )
 

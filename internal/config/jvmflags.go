@@ -58,7 +58,8 @@ func readJVMFlags(env func(string) string, shell func(*Script), dir string) jvmF
 	}
 
 	for _, name := range flagVars {
-		f.warnUnused(shellVar{value: env(name), origin: Origin{File: name}}, fmt.Sprintf("%s overwrites the variable", v.get(name).origin))
+		f.warnUnused(shellVar{value: env(name), origin: Origin{File: name}},
+			fmt.Sprintf("%s overwrites this environment variable", v.get(name).origin))
 	}
 	return f
 }
@@ -146,7 +147,8 @@ func (f *jvmFlags) add(from shellVar) {
 				continue
 			}
 			if flags[i].quotes && isSetting(name) {
-				f.warn("%s: %s: the quotes around its value do not count; Apache's scripts leave them in, and its server reads another value", from.origin, last)
+				f.warn("%s: %s: the quotes around its value are removed; "+
+					"Apache ZooKeeper keeps them as part of the value", from.origin, last)
 			}
 			f.props = append(f.props, jvmProperty{name, value, from.origin})
 		case maxHeap.MatchString(w):
@@ -163,7 +165,7 @@ func (f *jvmFlags) add(from shellVar) {
 			}
 		case w == "", ref != nil && slices.Contains(flagVars, ref[1]+ref[2]): // that one is read anyway
 		case ref != nil:
-			f.warn("%s: %s is not replaced by its value here, so that flags in it have no effect", from.origin, w)
+			f.warn("%s: %s is not expanded, so the flags in that variable have no effect", from.origin, w)
 		case strings.Contains(w, Unread):
 			f.warn("%s: flags that only a shell can evaluate are not read", from.origin)
 		case strings.HasPrefix(w, "@") && !IsSecret(strings.TrimPrefix(last, "-D")):

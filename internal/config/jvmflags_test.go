@@ -44,9 +44,10 @@ func TestQuotedFlags(t *testing.T) {
 	}{
 		{"around all", `"-Dzookeeper.snapCount=5 -Xmx512m"`, 5, ""},
 		{"around all, another flag first", `'-Xmx512m -Dzookeeper.snapCount=5'`, 5, ""},
-		{"around a value", `-Dzookeeper.snapCount="5"`, 5, "JVMFLAGS: -Dzookeeper.snapCount: the quotes around its value do not count"},
+		{"around a value", `-Dzookeeper.snapCount="5"`, 5,
+			"JVMFLAGS: -Dzookeeper.snapCount: the quotes around its value are removed"},
 		{"apostrophe", `-Dnote=it's -Dzookeeper.snapCount=5`, 5, ""},
-		{"another variable", `$SERVER_JVMFLAGS $MORE -Dzookeeper.snapCount=5`, 5, "JVMFLAGS: $MORE is not replaced by its value here"},
+		{"another variable", `$SERVER_JVMFLAGS $MORE -Dzookeeper.snapCount=5`, 5, "JVMFLAGS: $MORE is not expanded"},
 		{"blank in a value", `-Dzookeeper.4lw.commands.whitelist=stat, ruok -Dzookeeper.snapCount=5`, 5, "-Dzookeeper.4lw.commands.whitelist ends at the first blank"},
 		{"file only", `-DmetricsProvider.jmxNames=on`, 100000, "-DmetricsProvider.jmxNames has no effect; set metricsProvider.jmxNames in the configuration file"},
 		{"file only, misspelt", `-Dticktime=5`, 100000, "-Dticktime has no effect; set tickTime in the configuration file"},

@@ -134,7 +134,8 @@ func Load(src Source) (*Config, error) {
 	l.cfg.Metrics.Stores.FindStores()
 	l.warnUnhonoured()
 	if l.jmxAgent && l.cfg.Metrics.JMX == "off" {
-		l.warn("the -javaagent of jmx_exporter is not loaded: set metricsProvider.jmxNames=on for its names, and metricsProvider.httpPort to its port")
+		l.warn("the -javaagent of jmx_exporter is not loaded: set metricsProvider.jmxNames=on to export the same " +
+			"metric names, and metricsProvider.httpPort to the agent's port")
 	}
 	if len(l.ignored) > 0 {
 		l.warnings = append(l.warnings, "ignored JVM flags: "+strings.Join(l.ignored, " "))

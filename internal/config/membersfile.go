@@ -83,8 +83,9 @@ func (l *loader) keepFormerLine(line quorum.Member) {
 		return
 	}
 	desired.FormerLine = &line
-	l.warn("%s has no server.%d line. This server uses its former line, since an interrupted change of the members may need its vote. "+
-		"Stop the server when the ensemble serves and does not list it", l.memberOrigin(), line.ID)
+	l.warn("%s has no server.%d line. This server is using its previous line, "+
+		"because an interrupted membership change may need its vote. "+
+		"Stop this server once the ensemble is serving and no longer lists it as a member", l.memberOrigin(), line.ID)
 }
 
 // NewMembersFile returns the MembersFile of a server that was started with c, whose Ensemble.DesiredMembers is not nil. It

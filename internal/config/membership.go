@@ -240,7 +240,8 @@ func (l *loader) checkRoles() {
 		l.warn("%s: two servers are no safer than one: either failing stops both", l.memberOrigin())
 	}
 	if e.OraclePath != "" && l.cfg.Distributed() && !e.Members.IsPair() {
-		l.warn("%s: oraclePath=%s has no effect: it counts only while two servers vote, without groups", l.cfg.Given["oraclePath"].Origin, e.OraclePath)
+		l.warn("%s: oraclePath=%s has no effect: it applies only to an ensemble with exactly two voters and no groups",
+			l.cfg.Given["oraclePath"].Origin, e.OraclePath)
 	}
 }
 
@@ -379,10 +380,10 @@ func (l *loader) checkQuorumAuth() {
 func (l *loader) checkDistributed() {
 	c := l.cfg
 	if c.Ensemble.InitLimit == 0 && !l.failed("initLimit") {
-		l.refuseGiven("initLimit", "is not set, and an ensemble needs it")
+		l.refuseGiven("initLimit", "must be set for an ensemble")
 	}
 	if c.Ensemble.SyncLimit == 0 && !l.failed("syncLimit") {
-		l.refuseGiven("syncLimit", "is not set, and an ensemble needs it")
+		l.refuseGiven("syncLimit", "must be set for an ensemble")
 	}
 	c.Ensemble.ConnectToLearnerMasterLimit = cmp.Or(c.Ensemble.ConnectToLearnerMasterLimit, c.Ensemble.InitLimit)
 	myid := datadir.MyIDPath(c.DataDir)
@@ -422,7 +423,8 @@ func (l *loader) checkReach() {
 		return // all on one machine
 	}
 	for _, m := range e.Members.Members {
-		why, hint := "no other machine can connect to this address", "write the name or address that it has for the others"
+		why, hint := "no other machine can connect to this address",
+			"use a hostname or address that the other servers can reach"
 		if m.ID == e.ServerID {
 			why = "with reconfigEnabled=true all servers receive this address, and no other machine can connect to it"
 			hint += ", and quorumListenOnAllIPs=true if it is to listen on every address"

@@ -32,8 +32,9 @@ func (f *jvmFlags) oldStart(now *shellVars, dir string) {
 	}
 	for _, file := range filepath.SplitList(now.env("PADDOCK_OPTION_FILES")) {
 		if _, err := readFile(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			f.refuse(Origin{File: file}, "", "", "may have Java options that close the server, and cannot be read: "+plainOS(err)+
-				"; let the server's user read it, or leave it out of PADDOCK_OPTION_FILES")
+			f.refuse(Origin{File: file}, "", "",
+				"may have Java options that secure the server, but cannot be read: "+plainOS(err)+
+					"; let the server's user read it, or leave it out of PADDOCK_OPTION_FILES")
 			continue
 		}
 		old.source(file)
@@ -63,7 +64,8 @@ func (l *loader) refuseUnread(unread []jvmProperty) {
 	for _, p := range unread {
 		key, prefixed := strings.CutPrefix(p.name, "zookeeper.")
 		if _, known := l.chosen[key]; prefixed && !known && slices.Contains(closingKeys, key) {
-			l.refuse(p.origin, "-D"+p.name, "", "may close the server, and only a shell can evaluate it; set "+key+" in the configuration file")
+			l.refuse(p.origin, "-D"+p.name, "",
+				"is a security setting, but only a shell can evaluate it; set "+key+" in the configuration file")
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (l *loader) resolveDirs() {
 				printable(dir), vfs.Abs(dir))
 		}
 		if ok && filepath.Base(dir) == datadir.Version2 {
-			l.warn("%s: %s=%s is most likely meant to be %s: the server has its files in a version-2 below the directory",
+			l.warn("%s: %s=%s is most likely meant to be %s: the server appends version-2 to the path itself",
 				l.cfg.Given[key].Origin, key, printable(dir), printable(filepath.Dir(filepath.Clean(dir))))
 		}
 	}

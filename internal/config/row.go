@@ -164,7 +164,7 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 			return "must not hold a NUL character", ""
 		}
 		if hint := hintPath(s); hint != "" {
-			note = "is taken as it is" + hint
+			note = "is used literally" + hint
 		}
 		assign(field, s)
 	case text:
@@ -174,9 +174,9 @@ func (r *row) store(c *Config, s string) (reason, note string) {
 	case note == "" && s == "":
 		note = r.empty
 	case note == "" && isQuote(s[0]) && s[len(s)-1] == s[0]:
-		note = "is taken as it is" + hintQuotes
+		note = "is used literally" + hintQuotes
 	case note == "" && (strings.Contains(s, " #") || strings.Contains(s, "\t#")):
-		note = "is taken as it is" + hintComment
+		note = "is used literally" + hintComment
 	}
 	return "", note
 }

@@ -160,7 +160,7 @@ func (s *Script) Skipped(from, to uint, setsOptions bool) {
 	if !setsOptions {
 		return
 	}
-	s.vars.warn(`%s: is not read, because only plain assignments are, such as JVMFLAGS="-Dname=value"%s`,
+	s.vars.warn(`%s: is not read: only plain assignments are supported, such as JVMFLAGS="-Dname=value"%s`,
 		Origin{s.file, int(from)}, names)
 }
 

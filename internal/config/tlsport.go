@@ -71,9 +71,11 @@ func securePortTable() []section {
 			bind: func(c *Config) any { return &c.X509.SANType },
 			doc:  "Type of that name: 1 is email, 2 DNS, 6 URI, 7 IP."},
 		{key: certID + "SanMatchRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANMatch },
-			doc: "Chooses the name, in Go's syntax. Unless exactly one matches, the subject is the identity."},
+			doc: "Go regular expression that selects the subject alternative name. Unless exactly one matches, " +
+				"the subject is the identity."},
 		{key: certID + "SanExtractRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANExtract },
-			doc: "Finds the identity in the name. If it finds nothing, the subject is the identity."},
+			doc: "Regular expression that extracts the identity from that name. If it does not match, " +
+				"the subject is the identity."},
 		{key: certID + "SanExtractMatcherGroupIndex", kind: number, def: "0", bind: func(c *Config) any { return &c.X509.SANGroup },
 			doc: "The group of that expression which is the identity; 0 is the whole match."},
 	}}}

@@ -18,7 +18,7 @@ func announceFIPS(authority *acl.Authority, log *slog.Logger) {
 	}
 	refused := "nothing"
 	if strict {
-		refused = "SHA-1, MD5, SASL, JKS files and old ciphers of keys"
+		refused = "SHA-1, MD5, SASL, JKS files and legacy private key encryption"
 	}
 	log.Info("Go's FIPS 140-3 mode is on", "strict", strict, "refused", refused)
 	if err := authority.DigestRefusal(); err != nil {

@@ -123,7 +123,7 @@ func authorizePeer(principal, actsAs string, isMember func(host string) bool) er
 	_, host, _ := kerberos.Split(principal)
 	switch {
 	case actsAs != principal:
-		return fmt.Errorf("the principal %s asks to act as another one", principal)
+		return fmt.Errorf("the principal %s requested a different authorization ID", principal)
 	case host == "" || strings.Count(principal, "@") != 1:
 		return fmt.Errorf("the principal %s is not of the form name/host@REALM", principal)
 	case !isMember(host):
