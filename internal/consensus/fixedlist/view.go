@@ -199,8 +199,9 @@ func (v View) Objection(candidate quorum.Position) string {
 	}
 	if v.Behind() && candidate.Zxid <= v.own.Zxid {
 		return fmt.Sprintf("the previous voters continued without this server, and the configured voters are %v. "+
-			"Start a configured voter that has their data, or run this server and the previous voters with "+
-			"the old server list until it has caught up. To discard their writes, see paddock server recover --help", v.ownText())
+			"Start a configured voter that has their data, or run this server and the previous voters with the old "+
+			`server list until it has caught up. To discard their writes, see "paddock server recover --help"`,
+			v.ownText())
 	}
 	return ""
 }
@@ -335,7 +336,9 @@ func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 		return fmt.Sprintf("the configured voters are %v, but a majority of the previous voters "+
 			"%v are running and may elect their own leader. Give all servers the same server.N lines", v.ownText(), v.lastText())
 	case v.awaitsJoiners(waited, joined):
-		return fmt.Sprintf("the configured voters are %v, and those of the previous voters %v that are running are about to join", v.ownText(), v.lastText())
+		return fmt.Sprintf("the configured voters are %v, "+
+			"and this server is waiting for the running servers among the previous voters %v to join",
+			v.ownText(), v.lastText())
 	case v.MustResign(waited, joined):
 		return fmt.Sprintf("this server is missing from a voter's server list, so one of the servers %v must become the leader", v.Heirs())
 	case former.Support(isLevel) != Forced:

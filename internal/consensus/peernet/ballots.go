@@ -304,12 +304,12 @@ var errSuperseded = errors.New("the peer has already opened a newer connection")
 // membership. mu is held.
 func (b *Ballots) admit(era context.Context, sid int64, known bool, c *ballot) (*peer, error) {
 	if era.Err() != nil {
-		return nil, errors.New("the members have changed, or the port is closed")
+		return nil, errors.New("connection cancelled by a membership change or a shutdown")
 	}
 	p := b.peers[sid]
 	if p == nil && !known {
 		if b.unknown >= unknownPeers {
-			return nil, fmt.Errorf("too many servers that no membership knows; this one says that it is %d", sid)
+			return nil, fmt.Errorf("too many peers that are not in the server list; this one claims ID %d", sid)
 		}
 		b.unknown++
 		p = b.peer(sid)

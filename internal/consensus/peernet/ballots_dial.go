@@ -33,7 +33,7 @@ func (b *Ballots) dial(p *peer, back []string) {
 			return
 		}
 		if err := b.keep(era, p.sid, known, c); err != nil {
-			b.limited.warn(b.opt.Logger, "an election connection is given up", "sid", p.sid, "why", err)
+			b.limited.warn(b.opt.Logger, "election connection dropped", "sid", p.sid, "why", err)
 		}
 	})
 }
@@ -138,7 +138,7 @@ func (b *Ballots) dialed(p *peer, err error, known bool) (back []string, again b
 // open connects to the first group of addresses that answers, and sends the opening message.
 // It returns no connection if the peer must dial back.
 func (b *Ballots) open(era context.Context, p *peer, hello []byte, groups [][]string) (*ballot, error) {
-	err := errors.New("no membership knows it")
+	err := errors.New("it is not in the server list")
 	for _, addrs := range groups {
 		var c net.Conn
 		c, err = b.openOne(era, p, addrs, hello)
@@ -200,7 +200,7 @@ type shaking struct {
 	interrupt context.CancelCauseFunc
 }
 
-var errInterrupted = errors.New("the peer has called from another address")
+var errInterrupted = errors.New("handshake cancelled because the peer connected from another address")
 
 func (b *Ballots) setShaking(p *peer, s *shaking) {
 	b.mu.Lock()

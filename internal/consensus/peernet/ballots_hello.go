@@ -42,31 +42,32 @@ func appendHello(to []byte, sid int64, own []quorum.Addr, many bool) []byte {
 func readHello(r io.Reader) (sid int64, addrs []string, err error) {
 	var head [8 + 8 + 4]byte
 	if _, err := io.ReadFull(r, head[:8]); err != nil {
-		return 0, nil, fmt.Errorf("no opening message: %w", err)
+		return 0, nil, fmt.Errorf("cannot read the election handshake: %w", err)
 	}
 	version := int64(binary.BigEndian.Uint64(head[:]))
 	if version >= 0 {
 		return version, nil, nil // a server before 3.5 sends its sid alone
 	}
 	if version != helloOne && version != helloMany {
-		return 0, nil, fmt.Errorf("the opening message is of version %d, which is not known", version)
+		return 0, nil, fmt.Errorf("the election handshake has unknown protocol version %d", version)
 	}
 	if _, err := io.ReadFull(r, head[8:]); err != nil {
-		return 0, nil, fmt.Errorf("the opening message ends early: %w", err)
+		return 0, nil, fmt.Errorf("truncated election handshake: %w", err)
 	}
 	sid = int64(binary.BigEndian.Uint64(head[8:]))
 	n := int(int32(binary.BigEndian.Uint32(head[16:])))
 	if n < 1 || n > maxHello {
-		return 0, nil, fmt.Errorf("the opening message of server %d has an address of %d bytes; 1 to %d are accepted", sid, n, maxHello)
+		return 0, nil, fmt.Errorf("the election handshake of server %d has an address of %d bytes; "+
+			"1 to %d are accepted", sid, n, maxHello)
 	}
 	text := make([]byte, n)
 	if _, err := io.ReadFull(r, text); err != nil {
-		return 0, nil, fmt.Errorf("the opening message of server %d ends early: %w", sid, err)
+		return 0, nil, fmt.Errorf("truncated election handshake from server %d: %w", sid, err)
 	}
 	for one := range strings.SplitSeq(string(text), "|") {
 		addr, wildcard, err := helloAddr(one)
 		if err != nil {
-			return 0, nil, fmt.Errorf("the opening message of server %d: %w", sid, err)
+			return 0, nil, fmt.Errorf("the election handshake of server %d: %w", sid, err)
 		}
 		if !wildcard && len(addrs) < maxBack {
 			addrs = append(addrs, addr)

@@ -73,7 +73,7 @@ type reached struct {
 }
 
 // errStranger is wrapped if something else than the peer answers at an address.
-var errStranger = errors.New("the server there has not named itself as that peer")
+var errStranger = errors.New("the server at that address did not identify itself as the expected peer")
 
 // reach connects to the configured address. While that fails or does not answer, it also tries the
 // addresses of the peer's call. The first connection wins.

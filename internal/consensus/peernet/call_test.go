@@ -120,7 +120,7 @@ func TestDialBackLeavesOtherServersAlone(t *testing.T) {
 			said, log := newLogged()
 			other.shared.Logger = log
 			writeCaller(introduce(t, own(high.Ballots), 1, stale.Addrs...), Caller{Token: 11})
-			said.Await(t, "looks for another server")
+			said.Await(t, "the peer expected a different")
 			time.Sleep(time.Minute)
 			if got := append(high.snapshot(), other.snapshot()...); len(got) > 0 {
 				t.Errorf("the servers have seen %v", got)
@@ -213,7 +213,7 @@ func TestServerThatDoesNotNameItselfIsNotUsed(t *testing.T) {
 			if got, _ := io.ReadAll(c); string(got) != string(leaderID.question()) {
 				t.Errorf("the server got %q", got)
 			}
-			learner.down(link, "has not named itself")
+			learner.down(link, "did not identify itself")
 			neverDialled(t, ln)
 		})
 	}
@@ -293,7 +293,8 @@ func TestTLSAndSASLUseTheConfiguredName(t *testing.T) {
 // A server that knows no questions must find a whole message that it refuses, and not wait for more.
 func TestQuestionIsRefusedByOlderReaders(t *testing.T) {
 	question := leaderID.question()
-	if _, _, err := readHello(strings.NewReader(string(question))); err == nil || !strings.Contains(err.Error(), "not known") {
+	if _, _, err := readHello(strings.NewReader(string(question))); err == nil ||
+		!strings.Contains(err.Error(), "unknown protocol version") {
 		t.Errorf("as an opening message: %v", err)
 	}
 	packet := proto.Packet{Type: proto.PacketType(int32(binary.BigEndian.Uint32(question))), Zxid: 99, Data: []byte{7: 9}}

@@ -125,7 +125,8 @@ func (o *Options) dial(ctx context.Context, addr string, timeout time.Duration) 
 	case err != nil && hasMoved:
 		return o.connect(ctx, o.Names.Addresses(ctx, host).Values, port, timeout)
 	case err != nil && ips.Err != nil:
-		return nil, fmt.Errorf("%w; that is the name's last address: %w", err, unknownName(ips.Err))
+		return nil, fmt.Errorf("%w; used the last known IP address because the DNS lookup failed: %w",
+			err, unknownName(ips.Err))
 	}
 	return c, err
 }

@@ -64,7 +64,7 @@ func (s *slowServer) Next(response []byte) ([]byte, error) {
 	if s.delay > 0 {
 		switch _, err := s.conn.peek(s.delay); {
 		case err == nil:
-			return nil, errors.New("the peer does not wait for a response")
+			return nil, errors.New("the peer sent more data without waiting for the SASL response")
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return nil, err
 		}

@@ -69,8 +69,8 @@ func askIdentity(c io.ReadWriter, want Identity) error {
 }
 
 var (
-	errOtherIdentity = errors.New("the identity differs")
-	errOtherToken    = errors.New("it has that id, and is another process")
+	errOtherIdentity = errors.New("unexpected response to the server ID check")
+	errOtherToken    = errors.New("a different process is using the same server ID")
 	errOnlyAsked     = errors.New("the peer has only asked who is here") // which is no fault
 )
 
@@ -82,15 +82,15 @@ func answerIdentity(o *opening, self Identity) error {
 	}
 	got := make([]byte, len(self.question()))
 	if _, err := io.ReadFull(o, got); err != nil {
-		return fmt.Errorf("the question ends early: %w", err)
+		return fmt.Errorf("truncated server ID check: %w", err)
 	}
 	token := Token(binary.BigEndian.Uint64(got[len(questionMark):]))
 	switch {
 	case !bytes.Equal(got, Identity{self.Sid, token}.question()):
-		return errors.New("the peer looks for another server at this address")
+		return errors.New("the peer expected a different server ID at this address")
 	case token != self.Token:
 		o.Write(self.denial()) // the connection ends either way
-		return errors.New("the peer looks for another server with this server's id at this address")
+		return errors.New("the peer expected a different process with this server's ID at this address")
 	}
 	if _, err := o.Write(self.answer()); err != nil {
 		return err

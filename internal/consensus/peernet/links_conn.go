@@ -195,7 +195,7 @@ func (k *link) readBody() error {
 	k.mu.Unlock()
 	k.links.opt.Loaded(k.id, err)
 	if err != nil {
-		return fmt.Errorf("the tree that follows SNAP: %w", err)
+		return fmt.Errorf("cannot load the snapshot for a SNAP sync: %w", err)
 	}
 	ahead, _ := r.Peek(r.Buffered())
 	k.in.unread(ahead, tail.Bytes())

@@ -201,7 +201,7 @@ func TestATreeThatCannotBeLoadedEndsTheLink(t *testing.T) {
 		if e := learner.event("loaded", from); e.err == nil {
 			t.Error("Loaded has no error")
 		}
-		learner.down(from, "the tree that follows SNAP: no tree at all")
+		learner.down(from, "cannot load the snapshot for a SNAP sync: no tree at all")
 	})
 }
 

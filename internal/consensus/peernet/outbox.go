@@ -107,7 +107,7 @@ func (o *outbox) put(items []Item) {
 	waiting := o.bytes
 	o.mu.Unlock()
 	if over {
-		o.fail(fmt.Errorf("the peer reads too slowly: %d bytes wait for it, at most %d may", waiting, o.limit))
+		o.fail(fmt.Errorf("the peer reads too slowly: %d bytes are queued, and the limit is %d", waiting, o.limit))
 	}
 }
 

@@ -86,7 +86,7 @@ func (p *port) authenticate(o *opening, quiet time.Duration) error {
 	return nil
 }
 
-var errTooManyTokens = fmt.Errorf("the exchange has not ended after %d messages", maxTokens)
+var errTooManyTokens = fmt.Errorf("the SASL exchange did not finish within %d messages", maxTokens)
 
 // runClient runs the exchange of the side that has dialled.
 func runClient(c io.ReadWriter, client sasl.Client) error {
@@ -115,7 +115,7 @@ func runClient(c io.ReadWriter, client sasl.Client) error {
 		}
 		if status == saslSuccess {
 			if !client.Done() || len(response) > 0 {
-				return errors.New("the peer reports success before it has proved itself")
+				return errors.New("the peer reported SASL success before authenticating itself")
 			}
 			return nil
 		}
@@ -165,7 +165,7 @@ func readToken(r io.Reader) (status int32, token []byte, err error) {
 		return 0, nil, err
 	}
 	if binary.BigEndian.Uint64(head[:]) != saslMagic {
-		return 0, nil, errors.New("the message is not one of SASL")
+		return 0, nil, errors.New("received a message that is not SASL")
 	}
 	status, n := int32(binary.BigEndian.Uint32(head[8:])), int32(binary.BigEndian.Uint32(head[12:]))
 	if n < -1 || n > maxToken {

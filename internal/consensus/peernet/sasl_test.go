@@ -101,7 +101,7 @@ func TestTheDialledServerMustProveItself(t *testing.T) {
 
 func TestSASLExchangeIsBounded(t *testing.T) {
 	for want, input := range map[string][]byte{
-		"after 6 messages":       bytes.Repeat(token(saslContinue, "x"), 100),
+		"within 6 messages":      bytes.Repeat(token(saslContinue, "x"), 100),
 		"a token of 65537 bytes": token(saslContinue, strings.Repeat("x", 65537)),
 	} {
 		endless := func() *script { return &script{tokens: make([][]byte, 100)} }
@@ -190,7 +190,7 @@ func TestFailuresAreCountedLoggedOnceAndSlowed(t *testing.T) {
 			t.Errorf("logged %q", lines)
 		}
 		rawDial(t, at).Write(bytes.Repeat(token(saslContinue, ""), 2))
-		said.Await(t, "does not wait")
+		said.Await(t, "without waiting")
 	})
 }
 

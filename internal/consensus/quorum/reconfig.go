@@ -15,7 +15,7 @@ import (
 // Reasons to refuse a reconfig. Each maps to an error code for the client.
 var (
 	ErrReconfigPending = errors.New("another reconfig is not committed yet")           // RECONFIGINPROGRESS
-	ErrOtherVersion    = errors.New("the membership has another version")              // BADVERSION
+	ErrOtherVersion    = errors.New("the configuration version does not match")        // BADVERSION
 	ErrBadMembers      = errors.New("the new membership is not valid")                 // BADARGUMENTS
 	ErrBadID           = errors.New("a server id is not a number")                     // MARSHALLINGERROR
 	ErrNoQuorum        = errors.New("no quorum of the new membership is synchronised") // NEWCONFIGNOQUORUM

@@ -291,5 +291,5 @@ func (f *learner) packet(k *Packet) error {
 	case f.state == serving:
 		return f.broadcast(k)
 	}
-	return fmt.Errorf("the leader sent a packet of type %d before it was asked", k.Type)
+	return fmt.Errorf("the leader sent an unexpected packet of type %d during the handshake", k.Type)
 }

@@ -65,7 +65,7 @@ func (f *learner) broadcast(k *Packet) error {
 	case proto.PacketUpToDate:
 		return nil
 	}
-	return fmt.Errorf("the leader sent a packet of type %d", k.Type)
+	return fmt.Errorf("the leader sent an unexpected packet of type %d", k.Type)
 }
 
 // logProposal logs a proposal and acknowledges it when it is durable.

@@ -18,7 +18,7 @@ func (f *learner) leaderInfo(k *Packet) error {
 	mayObserve := f.observer && epoch >= p.current
 	switch {
 	case k.Type != proto.PacketLeaderInfo:
-		return fmt.Errorf("the leader sent a packet of type %d for LEADERINFO", k.Type)
+		return fmt.Errorf("the leader sent a packet of type %d instead of LEADERINFO", k.Type)
 	case epoch < p.accepted && !mayObserve:
 		return fmt.Errorf("the leader's epoch %d is older than the accepted epoch %d", epoch, p.accepted)
 	}
@@ -124,7 +124,7 @@ func (f *learner) first(k *Packet) error {
 			f.resume()
 		})
 	default:
-		return fmt.Errorf("the leader sent a packet of type %d for DIFF, TRUNC or SNAP", k.Type)
+		return fmt.Errorf("the leader sent a packet of type %d instead of DIFF, TRUNC or SNAP", k.Type)
 	}
 	p.became()
 	return nil
@@ -218,7 +218,8 @@ func (f *learner) newLeader(k *Packet) error {
 	f.signalAt = f.p.now + f.p.opt.init()/4
 	if f.awaitsShownTxns() {
 		f.owesTreeAck = !f.observer
-		f.p.line(false, "the leader's tree has parts of later transactions: it is saved when they have come", "zxid", f.tree, "awaited", f.treeShows)
+		f.p.line(false, "the leader's snapshot includes parts of later transactions; "+
+			"waiting for them before saving it", "zxid", f.tree, "awaited", f.treeShows)
 	}
 	if k.Config != nil {
 		f.membership = k.Config
@@ -277,7 +278,7 @@ func (f *learner) saveHistory() error {
 		return err
 	}
 	if p.last < f.upTo {
-		return fmt.Errorf("the leader's history was to reach %s and ends with %s", f.upTo, p.last)
+		return fmt.Errorf("incomplete sync from the leader: expected zxid %s, got %s", f.upTo, p.last)
 	}
 	return nil
 }
@@ -302,7 +303,8 @@ func (f *learner) log(n int) error {
 		entries = entries[1:]
 	}
 	if len(entries) > 0 && !follows(p.last, entries[0].Zxid) {
-		return fmt.Errorf("the leader sent %s to a log that ends with %s", entries[0].Zxid, p.last)
+		return fmt.Errorf("gap in the sync: the leader sent zxid %s, but this server's log ends at %s",
+			entries[0].Zxid, p.last)
 	}
 	p.append(entries)
 	return nil

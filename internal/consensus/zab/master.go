@@ -43,7 +43,7 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 	case f.stage == isNew:
 		why := m.introduce(f, k)
 		if why == "" && !f.observer {
-			why = "it wants to follow: only observers are served here"
+			why = "it connected as a follower, but an observer master accepts only observers"
 		}
 		if why != "" {
 			m.drop(f, why)
@@ -68,7 +68,7 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 	case k.Type == proto.PacketRequest || k.Type == proto.PacketRevalidate:
 		m.pass(f, k)
 	default:
-		m.drop(f, fmt.Sprintf("it sent a packet of type %d", k.Type))
+		m.drop(f, fmt.Sprintf("it sent an unexpected packet of type %d", k.Type))
 	}
 }
 

@@ -215,7 +215,8 @@ func (l *leader) settleName() {
 		return
 	}
 	if next.Settled {
-		p.line(false, "the data has a lineage", "id", next.ID, "origin", next.Origin.String())
+		p.line(false, "assigned a lineage ID, which identifies this ensemble's data",
+			"id", next.ID, "origin", next.Origin.String())
 	}
 	if next.Settled && next.Origin.Kind == lineage.Minority {
 		p.list.Serves(p.list.leader()) // or a crash would let the next start split from this minority too
@@ -231,7 +232,7 @@ func (f *learner) named(k *Packet) error {
 	case err != nil:
 		return fmt.Errorf("the leader's lineage cannot be read: %w", err)
 	case f.p.descent.check == nil || f.state < sentEpoch:
-		return errors.New("the leader sent its lineage before it was asked")
+		return errors.New("the leader sent its lineage ID at an unexpected point in the handshake")
 	}
 	f.offered = &l
 	if f.state > history && !f.awaitsQuorum() {

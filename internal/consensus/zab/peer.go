@@ -279,7 +279,7 @@ func (p *Peer) linkUp(ev LinkUp) {
 	case ev.Dialed && p.learn != nil && p.learn.link == 0:
 		p.learn.linkUp(ev.Link)
 	default:
-		p.close(ev.Link, "this server has no use for the connection now")
+		p.close(ev.Link, "the connection is not needed in this server's current role")
 	}
 }
 

@@ -171,9 +171,9 @@ func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 
 // busy returns why an observer cannot be synchronised now, or "". Voters always can.
 func (r *roster) busy(f *learnerLink, byTree bool) (why string) {
-	most, what := r.p.opt.DiffSyncs, "what they lack of the log"
+	most, what := r.p.opt.DiffSyncs, "a DIFF"
 	if byTree {
-		most, what = r.p.opt.SnapSyncs, "the tree"
+		most, what = r.p.opt.SnapSyncs, "a snapshot"
 	}
 	if !f.observer || most == 0 {
 		return ""
@@ -200,7 +200,7 @@ func (r *roster) offer(f *learnerLink, epoch int64) {
 // position reads a learner's ACKEPOCH. current is -1 if it had accepted the epoch before.
 func (f *learnerLink) position(k *Packet) (current int64, why string) {
 	if k.Type != proto.PacketAckEpoch || len(k.Data) < 4 {
-		return 0, fmt.Sprintf("it sent a packet of type %d for ACKEPOCH", k.Type)
+		return 0, fmt.Sprintf("it sent a packet of type %d instead of ACKEPOCH", k.Type)
 	}
 	f.last, f.stage, f.acked = k.Zxid, hasEpoch, 0
 	return int64(int32(binary.BigEndian.Uint32(k.Data))), ""
