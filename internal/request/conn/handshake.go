@@ -92,7 +92,7 @@ func (c *conn) readFirst(n int, opt *Options) bool {
 	for len(c.in.partial) < n && err == nil {
 		c.countPartial()
 		if len(c.in.partial) >= pipeline.FreeInput && c.client.InputIsTight() { // only a session can wait for memory
-			c.beginClose("has a long first frame while memory for requests is tight; a handshake has 49 bytes")
+			c.beginClose("sent an oversized connect request while request memory is low; a normal one has 49 bytes")
 			return false
 		}
 		var data []byte

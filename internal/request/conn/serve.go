@@ -42,7 +42,7 @@ func newService(opt Options) *service {
 		return h
 	})
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		opt.Logger.Warn("each connection is read by a goroutine of its own", "err", err)
+		opt.Logger.Warn("cannot set up epoll; falling back to one goroutine per connection", "err", err)
 	}
 	return s
 }
@@ -112,7 +112,8 @@ func (s *service) readInRounds(c *conn) error {
 	}
 	err := s.rounds.Read(c.socketReader(), c, c.shut)
 	if errors.Is(err, rounds.ErrNotAdded) {
-		s.log.limited(slog.LevelWarn, "a connection is read by a goroutine of its own", "peer", c.client.Peer, "err", err)
+		s.log.limited(slog.LevelWarn,
+			"cannot poll a connection; falling back to a dedicated goroutine", "peer", c.client.Peer, "err", err)
 		return nil
 	}
 	return err

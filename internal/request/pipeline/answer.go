@@ -315,7 +315,8 @@ func (s *shared) disconnectStalled(patience time.Duration) {
 		if c.stoppedReading(patience) {
 			s.counts.SlowReaders.Add(1)
 			c.revoked.Store(true)
-			c.link.Reset("does not read what it asked for, and others wait for the memory")
+			c.link.Reset("does not read what it asked for, " +
+				"and its unread responses hold memory that other clients need")
 		}
 	}
 }

@@ -168,7 +168,7 @@ func (b *batch) whyEnded() string {
 	case b.unwanted:
 		return ""
 	case b.costly:
-		return "took too long over a large response, for which the server had to keep the old data of many writes"
+		return "read a large response too slowly, forcing the server to retain too much overwritten data"
 	}
 	return whyReplaced
 }

@@ -134,7 +134,7 @@ func TestBatchRetainsLittle(t *testing.T) {
 			other.ask(proto.OpSetData, set("/", strings.Repeat("x", 10_000+1000*(i%2)), -1).rec)
 		}
 		time.Sleep(2 * batchPoll)
-		if why := slow.why.Load(); why == nil || !strings.Contains(*why, "took too long") || r.p.budget.Used() != 0 {
+		if why := slow.why.Load(); why == nil || !strings.Contains(*why, "too slowly") || r.p.budget.Used() != 0 {
 			t.Errorf("it is not disconnected for that, or %d bytes stay counted", r.p.budget.Used())
 		}
 	})

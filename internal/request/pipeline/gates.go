@@ -266,7 +266,7 @@ func (r *Reader) passThrottle(c *Client, q *call, l *Limits) bool {
 	stale := l.ThrottleStale && !c.link.Alive()
 	if late || stale {
 		meters.StaleRequests.Add(1)
-		r.disconnect(c, "a request waited too long to be worth a response")
+		r.disconnect(c, "dropped a stale request that was throttled for too long")
 		return false
 	}
 	return true

@@ -23,7 +23,7 @@ func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
 	c.ids.Store(&[]acl.ID{{Scheme: "ip", ID: peerIP}})
 	c.out.Init(p.budget, p.opt.OutLimit, func() {
 		p.counts.SlowReaders.Add(1)
-		c.link.Hangup("does not read what it asked for: more than the limit waits to be sent")
+		c.link.Hangup("does not read what it asked for: unread responses exceed the send queue limit")
 	})
 	return c
 }

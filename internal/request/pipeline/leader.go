@@ -219,12 +219,12 @@ func (l *leader) endAllSessions() {
 		r := newWrite(&call{op: proto.OpCloseSession, row: lookup(proto.OpCloseSession)}, id)
 		batch = append(batch, r)
 	}
-	p.opt.Logger.Info("the sessions from before the recovery end", "sessions", len(ids))
+	p.opt.Logger.Info("closing the sessions from before the recovery", "sessions", len(ids))
 	p.admission.count(batch...)
 	l.sendFor(batch, nil)
 }
 
-const whyLeaderAlone = "this server leads, and leaves clients to the others"
+const whyLeaderAlone = "this server is the leader and does not accept clients (leaderServes=no)"
 
 func (l *leader) connect(c *Client) (ok bool, why string) {
 	if l.p.opt.LeaderAlone {

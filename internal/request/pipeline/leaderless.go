@@ -112,7 +112,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 		// The answer must not be "expired", because this server may be behind.
 		return false, "the server is read-only and does not know its client's session"
 	case s != nil && !s.Local() && !s.Ended():
-		return false, "the server is read-only, its client's session is not"
+		return false, "the server is read-only and cannot resume a read-write session"
 	}
 	p.counts.Connections.Add(1)
 	c.readOnly = true

@@ -158,8 +158,9 @@ func (m *Memory) CountConnection(bytes int64) { m.connections.Add(bytes) }
 
 const (
 	whyNoSession    = "memory.dataLimit leaves no room for another session"
-	whyManySessions = "memory.dataLimit leaves no room for another session of this host, whose sessions have grown"
-	whyNoWatches    = "memory.dataLimit leaves no room for its watches"
+	whyManySessions = "memory.dataLimit leaves no room for another session from this host, " +
+		"whose session count has grown"
+	whyNoWatches = "memory.dataLimit leaves no room for its watches"
 )
 
 // screenSession returns why a host gets no new session, or "".

@@ -20,7 +20,8 @@ func (p *Pipeline) Relay(from, session int64, op proto.OpCode, pass func()) (lat
 	p.asLearner(func(*learner) {
 		s := p.sessions.Get(session)
 		if late = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from)); late {
-			p.opt.Logger.Warn("a request of an observer is late: its session has moved", "from", from, "session", proto.SessionID(session), "op", op)
+			p.opt.Logger.Warn("rejected a request forwarded by an observer: the session has moved to another server",
+				"from", from, "session", proto.SessionID(session), "op", op)
 		} else {
 			pass()
 		}
