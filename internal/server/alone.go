@@ -29,7 +29,8 @@ func (s *Server) undoVisit() error {
 	} else if err != nil {
 		return err
 	}
-	s.log.Info("this server ran alone and no client wrote, so it returns to its ensemble without the sessions of that time", "zxid", left)
+	s.log.Info("no client wrote while this server ran standalone, "+
+		"so it is rejoining its ensemble and discarding the sessions from that period", "zxid", left)
 	return s.pipe.Restore(func(l *tree.Loader) (err error) {
 		s.Recovered, err = treefile.Load(s.store, l, s.log)
 		return err

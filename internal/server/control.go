@@ -62,7 +62,8 @@ func (s *Server) EndSession(ctx context.Context, id proto.SessionID) (ephemerals
 		select {
 		case <-time.After(look):
 		case <-ctx.Done():
-			return 0, fmt.Errorf("no leader has confirmed the end of the session, which may still come: %w", ctx.Err())
+			return 0, fmt.Errorf("no leader has confirmed that the session is closed; "+
+				"it may still be closed later: %w", ctx.Err())
 		}
 	}
 	return ephemerals, nil

@@ -29,7 +29,8 @@ func Decide(cfg *config.Config, facts datadir.Facts, log *slog.Logger) (datadir.
 	case d.Members == datadir.Unguarded:
 		log.Warn(facts.MyIDFixed.Error())
 	case d.Members == datadir.Fixed && managed:
-		log.Warn("members.managed has no effect, so only clients change the members: " + facts.MyIDFixed.Error())
+		log.Warn("members.managed has no effect, so the membership changes only through reconfig: " +
+			facts.MyIDFixed.Error())
 	}
 	return d, nil
 }

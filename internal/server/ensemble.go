@@ -183,7 +183,8 @@ func (s *Server) peerState() (zab.State, error) {
 	v := s.tree.View(0)
 	defer v.Close()
 	if c, err := quorum.Parse(string(v.Data(v.Find(proto.ConfigPath)))); err == nil && e.ReconfigEnabled && c.Version > e.Members.Version {
-		s.log.Warn("the configuration file names earlier members than the data: servers that start with it may form an ensemble of their own, beside the present one",
+		s.log.Warn("the configuration file names earlier members than the data: "+
+			"servers that start with this outdated server list may form a separate ensemble",
 			"file", s.cfg.ConfigFile, "members", strings.Join(c.Lines(), " "), "version", fmt.Sprintf("%x", c.Version))
 	}
 	st.Tail = ensemble.Tail(s.store)

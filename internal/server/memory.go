@@ -76,7 +76,7 @@ func (m *memoryMonitor) start(s *Server) {
 	m.plan = s.InForce().PlannedMemory
 	m.updatePolicy()
 	if policy := m.account.Policy(); warnsEarly(policy) {
-		const effect = " moves the warning of a shortage and refuses nothing: memory.dataLimit sets a limit"
+		const effect = " only sets the threshold of the low-memory warning: use memory.dataLimit to enforce a limit"
 		m.log.Info(m.planned().Source+effect,
 			"plannedMemory", m.planned().Bytes, "warnFrom", policy.WarnFrom, "limit", policy.Limit)
 	}

@@ -104,7 +104,7 @@ func TestMemberWithMissingLogWaitsForAHealthyOne(t *testing.T) {
 
 func TestDamagedMajorityWaitsForAHealthyVoterThatIsBehind(t *testing.T) {
 	for _, roles := range []string{"ppp", "ppppp"} {
-		for _, wayOut := range []string{"put the log back", "digest.enforce=false"} {
+		for _, wayOut := range []string{"restore the missing transaction log", "digest.enforce=false"} {
 			runInBubble(t, roles+"/"+wayOut, func(t *testing.T) {
 				c := withThreeLogs(t, roles, "4lw.commands.whitelist=*")
 				damaged := []int{2, 3, 4, 5}[:len(roles)-1]

@@ -97,7 +97,7 @@ func (s *Server) KeptSince(began time.Time) string {
 // KeepMembers is ensemble.Driver.KeepMembers.
 func (s *Server) KeepMembers(ctx context.Context, k ensemble.Keep) (before, after *quorum.Config, err error) {
 	if s.driver == nil {
-		return nil, nil, fmt.Errorf("%w: this server runs alone", ensemble.ErrMembersStay)
+		return nil, nil, fmt.Errorf("%w: this server is standalone", ensemble.ErrMembersStay)
 	}
 	return s.driver.KeepMembers(ctx, k)
 }

@@ -271,8 +271,9 @@ func (s *Server) noteFormerMember() error {
 	}
 	was, err := s.store.StartAlone(dir)
 	if was && err == nil {
-		s.log.Warn("this server was a member of an ensemble and serves alone now, without the later writes of the others: if they go on without its writes, "+
-			"it will refuse to join the ensemble until one side is wiped. If it stays alone, remove its epoch files",
+		s.log.Warn("this server was a member of an ensemble and is now running standalone, "+
+			"without the ensemble's later writes: if the ensemble continues without this server's writes, "+
+			"this server will refuse to rejoin until one side is wiped. To stay standalone, remove its epoch files",
 			"dir", datadir.Files(s.cfg.DataDir), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
 	return err

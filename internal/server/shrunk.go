@@ -39,7 +39,8 @@ func (s *Server) checkShrunkList(security credentials.Security) error {
 	}
 	calls, err := s.hearCallers(self, security)
 	if err != nil { // as with a copy of the directory, on another machine or beside its member
-		s.log.Info("this server was a member of an ensemble, and cannot hear whether that ensemble still serves", "err", err)
+		s.log.Info("this server was a member of an ensemble, "+
+			"and cannot listen on its election port to check whether that ensemble is still running", "err", err)
 	}
 	own := quorum.Position{Epoch: dir.Current, Zxid: int64(dir.Last)}
 	reports := reportsOfOwnHistory(self.ID, note.Card(dir.Last, dir.Current), calls)

@@ -128,7 +128,7 @@ func TestMemberWithHangingDiskStepsAside(t *testing.T) {
 
 			release := hang(sick)
 			c.create(cl, "/meanwhile")
-			c.said(sick, "the disk hangs: a call has not returned yet")
+			c.said(sick, "the disk hangs: an I/O system call has not returned yet")
 			c.said(sick, "this server's disk I/O is stalled, and a quorum can continue without it")
 			c.await("the client's leave", func() bool { return c.clients(sick) == 0 })
 			c.create(cl, "/elsewhere")

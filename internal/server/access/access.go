@@ -56,10 +56,13 @@ type Rule struct {
 // The reasons for a refusal. The first has the text of Apache's server.
 var (
 	ErrRefused     = errors.New("Not authorized") //lint:ignore ST1005 scripts compare it
-	errNotAdmitted = fmt.Errorf("%w: the client port would not serve this caller, and it is not in admin.operators", ErrRefused)
-	errClosed      = fmt.Errorf("%w: some znodes are closed to this caller, and it is not in admin.operators", ErrRefused)
-	errNotOwner    = fmt.Errorf("%w: only root and the server's user may do this, on the server's host", ErrRefused)
-	errConfig      = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators", ErrRefused, proto.ConfigPath)
+	errNotAdmitted = fmt.Errorf("%w: this caller does not meet the client port's TLS or authentication requirements, "+
+		"and is not in admin.operators", ErrRefused)
+	errClosed = fmt.Errorf("%w: ACLs deny this caller access to some znodes, and it is not in admin.operators",
+		ErrRefused)
+	errNotOwner = fmt.Errorf("%w: only root and the server's user may do this, on the server's host", ErrRefused)
+	errConfig   = fmt.Errorf("%w: the snapshot would change the ACL of %s, and the caller is not in admin.operators",
+		ErrRefused, proto.ConfigPath)
 )
 
 // ErrOperatorsOnly is the refusal of Rule.OperatorsOnly.

@@ -76,7 +76,7 @@ func (d *Driver) Close() error {
 		d.events.close()
 		d.loop.Wait()
 		d.budget.close()
-		d.links.Shutdown("this server is ending")
+		d.links.Shutdown("this server is shutting down")
 		d.ballots.Close()
 		d.disk.close()
 		d.helpers.Wait()

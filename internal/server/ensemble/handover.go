@@ -17,7 +17,7 @@ var (
 	ErrNoLeader  = errors.New("there is no leader now")
 	ErrNotLeader = errors.New("this server does not lead")
 	ErrNoHeir    = errors.New("no follower is up to date")
-	ErrNoQuorum  = errors.New("the followers that are up to date are no quorum without this server")
+	ErrNoQuorum  = errors.New("the up-to-date followers cannot form a quorum without this server")
 )
 
 // Handed is the outcome of a hand-over.

@@ -44,7 +44,7 @@ func (d *Driver) CutLearner(matches func(addr string) bool) (addr string) {
 	}
 	d.view.mu.Unlock()
 	if addr != "" {
-		d.links.Close(found, "an operator has closed the link")
+		d.links.Close(found, "an operator closed this quorum connection")
 	}
 	return addr
 }

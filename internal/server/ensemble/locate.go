@@ -85,10 +85,12 @@ func (n *node) reachable(next *quorum.Config) *quorum.Config {
 			named = m.Known([]quorum.Addr{{Host: host, QuorumPort: m.Addrs[0].QuorumPort, ElectionPort: m.Addrs[0].ElectionPort}})
 		}
 		if named.Reach() == quorum.Nowhere {
-			n.log.Warn("a reconfig names a server by an address that nobody can connect to: name it again, by its host", "sid", m.ID, "address", m.Addrs[0].Host)
+			n.log.Warn("reconfig specifies a wildcard address for a server: run it again with the hostname",
+				"sid", m.ID, "address", m.Addrs[0].Host)
 			continue
 		}
-		n.log.Info("a reconfig names a server by an address for listening: the membership gets another one", "sid", m.ID, "address", named.Addrs[0].Host)
+		n.log.Info("reconfig specifies a wildcard address for a server: using a reachable address instead",
+			"sid", m.ID, "address", named.Addrs[0].Host)
 		next = next.With(named)
 	}
 	return next

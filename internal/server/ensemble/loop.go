@@ -263,7 +263,7 @@ func (l *loop) commit(entries []zab.Entry) {
 
 // dial connects to the leader or an observer master, and gives up an earlier dial.
 func (l *loop) dial(o *zab.Dial) {
-	l.links.Close(l.dialing, "another connection is wanted by now")
+	l.links.Close(l.dialing, "superseded by a newer connection attempt")
 	if o.Port != 0 {
 		l.dialing = l.links.DialMaster(o.Member, o.Port, o.Timeout)
 	} else {

@@ -377,7 +377,7 @@ func TestNoSnapshotOfALeadersTree(t *testing.T) {
 			testutil.Await(t, "a snapshot that is due", func() bool { return len(said.Lines("snapshot")) > i })
 			return said.Lines("snapshot")[i]
 		}
-		if line := snapshot(0); !strings.Contains(line, "given up") {
+		if line := snapshot(0); !strings.Contains(line, "snapshot abandoned") {
 			t.Errorf("of half a tree: %s", line)
 		}
 		then[zab.Tick](r.peer, nil, zab.Out{Restore: &zab.Restore{Zxid: 3, Reload: true}})

@@ -34,7 +34,7 @@ type Keep struct {
 func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum.Config, err error) {
 	m, ids := d.opt.State.Managed, k.IDs
 	if m == nil {
-		return nil, nil, fmt.Errorf("%w: they are not managed, so use reconfig", ErrMembersStay)
+		return nil, nil, fmt.Errorf("%w: members.managed is not in effect, so use reconfig", ErrMembersStay)
 	}
 	for before = d.view.membership(); ; {
 		h := d.Health()

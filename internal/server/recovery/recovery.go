@@ -69,7 +69,7 @@ func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, resto
 	})
 	mail := box.Read()
 	if !answered && mail.Taken && r.TakeBack {
-		return "", fmt.Errorf("the server has not confirmed the take-back after %v: run the command again", timeout)
+		return "", fmt.Errorf("the server has not confirmed --take-back after %v: run the command again", timeout)
 	}
 	if !answered && mail.Taken {
 		why := cmp.Or(mail.Waits, "see the server logs for the reason")

@@ -149,7 +149,7 @@ func (s *Snapshotter) keep(why string, discarded storage.Discarded, cut proto.Zx
 
 // report tells the operator that a history is given up.
 func (s *Snapshotter) report(kept keeping) {
-	level, text := slog.LevelInfo, "this server replaces its files, and knows of no committed transaction that is lost"
+	level, text := slog.LevelInfo, "replacing this server's data files; no committed transaction is known to be lost"
 	switch {
 	case kept.Committed:
 		level, text = slog.LevelWarn, "this server gives up committed data"

@@ -125,7 +125,8 @@ func (s *Snapshotter) repinDirs(guard *vfs.DirGuard) string {
 		s.repairs.PreviousExists = previousExists
 	}
 	if previousExists {
-		s.opt.Logger.Warn("the data directory was switched. "+storage.AdviceSwitched, "dir", dir)
+		s.opt.Logger.Warn("the data directory was switched to another directory while the server was running. "+
+			storage.AdviceSwitched, "dir", dir)
 	}
 	return dir
 }

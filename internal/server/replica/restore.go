@@ -14,7 +14,7 @@ func (s *Single) Restore(b Backup) error {
 	s.pipe.Pause()
 	s.stop()
 	if s.writer.Wait(); s.failure != nil {
-		return errors.New("the log has failed")
+		return errors.New("cannot restore after a transaction log write failure")
 	}
 	// All proposals are applied, and this goroutine owns the log.
 	last := s.opt.Snapshotter.applied()
@@ -29,7 +29,8 @@ func (s *Single) Restore(b Backup) error {
 		return s.failure
 	}
 	if err := s.opt.Snapshotter.store.NoteRestore(last, z); err != nil {
-		s.opt.Snapshotter.opt.Logger.Warn("paddock doctor will take this restore for a missing log", "err", err)
+		s.opt.Snapshotter.opt.Logger.Warn("failed to record the restore, "+
+			"so paddock doctor will misreport it as a missing transaction log", "err", err)
 	}
 	s.start()
 	s.pipe.LeadAlone(s)

@@ -197,7 +197,7 @@ func (s *Snapshotter) snapshots() {
 		err := s.snapshot(s.covered)
 		switch {
 		case errors.Is(err, errAhead), errors.Is(err, errForeign):
-			s.opt.Logger.Info("snapshot given up, the log is kept", "why", err)
+			s.opt.Logger.Info("snapshot abandoned; the transaction log is kept", "why", err)
 		case err != nil:
 			// Nothing is lost, and the next snapshot may succeed.
 			s.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
@@ -212,8 +212,8 @@ func (s *Snapshotter) snapshots() {
 }
 
 var (
-	errAhead   = errors.New("the disk does not have all of it in the log yet")
-	errForeign = errors.New("the tree is the leader's, and the log is not")
+	errAhead   = errors.New("it includes transactions that are not yet synced to the log")
+	errForeign = errors.New("a snapshot sync from the leader is in progress")
 )
 
 // covered waits until the log is durable up to z, unless a goroutine waits for the snapshotter. In

@@ -94,7 +94,7 @@ func (u *upload) read(store *storage.Store, r io.Reader) error {
 	u.Zxid = info.ContentZxid(u.Zxid)
 	switch {
 	case u.Zxid.Epoch() > maxBackupEpoch:
-		return fmt.Errorf("the backup's zxid %s leaves too few epochs", u.Zxid)
+		return fmt.Errorf("the backup's zxid %s has an epoch too close to the maximum", u.Zxid)
 	case u.nodes == 0:
 		return errors.New("the snapshot holds no root")
 	}
