@@ -74,7 +74,7 @@ type Finding struct {
 }
 
 // SurvivorInCommon is the Reason of a Finding that rests on Evidence.Survivor.
-const SurvivorInCommon = "both list a survivor of a recovery as their member"
+const SurvivorInCommon = "both list the same recovered server as a member"
 
 // Compare weighs the evidence. Transactions come before lineages, since a copy of the disks has the lineage
 // too, and a restore brings znodes from any lineage. A caller collects the cheap kinds first, and more while
@@ -123,14 +123,15 @@ var ErrOther = errors.New("another ensemble")
 func (f Finding) Err(files, server string) error {
 	switch f.Relation {
 	case Foreign:
-		return fmt.Errorf("%s has the files of %w than that at %s: %s", files, ErrOther, server, f.Reason)
+		return fmt.Errorf("%s has the files of %w, not the one at %s: %s", files, ErrOther, server, f.Reason)
 	case Diverged:
-		return fmt.Errorf("%s has the files of %w than that at %s, though the two began with the same data: %s",
+		return fmt.Errorf("%s has the files of %w, not the one at %s, though the two began with the same data: %s",
 			files, ErrOther, server, f.Reason)
 	case Ahead:
 		return fmt.Errorf("%s is ahead of the member at %s: %s", files, server, f.Reason)
 	case Unproven:
-		return fmt.Errorf("%s may have the files of another ensemble than that at %s: the two have no znode in common",
+		return fmt.Errorf("%s may have the files of another ensemble, not the one at %s: "+
+			"the two have no znode in common",
 			files, server)
 	}
 	return nil

@@ -21,7 +21,7 @@ import (
 var errNotLogged = errors.New("the files lack the server's last transaction")
 
 // ErrLags means that a member is behind a backup of its own ensemble.
-var ErrLags = errors.New("this member lags behind the one that the last run has copied")
+var ErrLags = errors.New("this server is behind the server that the last backup was taken from")
 
 // ErrNoAddress is the error of an Options.Srvr that does not know the server.
 var ErrNoAddress = errors.New("name its client port with --server")
@@ -57,7 +57,8 @@ func (r *run) ask(dir string) (reach, error) {
 			"(if the ensemble is down, --uncommitted copies the whole log)", err)
 	case err != nil:
 		if !errors.Is(err, ErrNoAddress) && !r.Uncommitted {
-			r.warn("the server has not said how far its data goes, so the backup ends where the files do: %v", err)
+			r.warn("cannot get the server's last zxid, so the backup ends at the last transaction in its files: %v",
+				err)
 		}
 		return reach{none, storage.Latest}, nil
 	}
@@ -77,9 +78,9 @@ func (r *run) ask(dir string) (reach, error) {
 }
 
 func notLogged(z proto.Zxid) error {
-	return fmt.Errorf("%w, %s: are they those of another server? "+
-		"If this is an observer with syncEnabled=false, back up a voter. "+
-		"If the logs are elsewhere, write DATADIR,DATALOGDIR. If a log was removed, the admin server's snapshot saves the data", errNotLogged, z)
+	return fmt.Errorf("%w, %s: do they belong to another server? If this is an observer with syncEnabled=false, "+
+		"back up a voter. If the logs are elsewhere, specify DATADIR,DATALOGDIR. If a log was removed, "+
+		"save the data with the admin server's snapshot command", errNotLogged, z)
 }
 
 // syncLog makes what was read of a single server's log durable, which commits it. The server may not have got that far.

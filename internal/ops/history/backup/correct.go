@@ -59,7 +59,7 @@ func setAside(from *past.Files, dataDir, logDir string) error {
 	if err != nil {
 		return err
 	}
-	from.Warnf("this replaces an earlier restore, which stays for a day in %s", strings.Join(kept.Dirs, ","))
+	from.Warnf("replacing the data of an earlier restore; a copy is kept for a day in %s", strings.Join(kept.Dirs, ","))
 	// After a crash in between, the files that are left are those of the earlier restore, or none.
 	for _, group := range [][2]string{{logDir, "/log.*"}, {dataDir, "/*Epoch"}, {dataDir, "/snapshot.*"}} {
 		names, _ := fs.Glob(os.DirFS(group[0]), versionDir+group[1])

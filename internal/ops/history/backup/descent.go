@@ -108,6 +108,6 @@ func (r *run) checkAcrossGap(path string, have end, facts evidence.Evidence) err
 		return err
 	}
 	found := evidence.Compare(facts)
-	found.Reason = fmt.Sprintf("no log leads on from %s, and %s", have.zxid, found.Reason)
+	found.Reason = fmt.Sprintf("the transaction logs have a gap after %s, and %s", have.zxid, found.Reason)
 	return refusal(found, evidence.ExtendBackup)
 }

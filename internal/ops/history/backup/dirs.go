@@ -61,7 +61,7 @@ var errNotEmpty = errors.New("is not empty, and a restore deletes nothing")
 func checkTarget(dir string) error {
 	// A server would not find version-2/version-2, and a version-2 in a backup would hide its files.
 	if loose, _ := fs.Glob(os.DirFS(dir), "snapshot.*"); len(loose) > 0 || filepath.Base(dir) == versionDir {
-		return fmt.Errorf("%s is a backup or a version-2: name the server's dataDir", dir)
+		return fmt.Errorf("%s is a backup or a version-2 directory: specify the server's dataDir", dir)
 	}
 	dir = filepath.Join(dir, versionDir)
 	entries, err := os.ReadDir(dir)

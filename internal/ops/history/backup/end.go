@@ -19,7 +19,7 @@ import (
 )
 
 // ErrOtherHistory means that a server's files do not continue the backup.
-var ErrOtherHistory = errors.New("the server's history does not continue this backup")
+var ErrOtherHistory = errors.New("the server's transaction history does not match this backup")
 
 func otherHistory(format string, args ...any) error {
 	return fmt.Errorf("%w: %s (if the server was restored or wiped, back up into a new directory)",

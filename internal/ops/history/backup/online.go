@@ -73,7 +73,7 @@ func RestoreOnline(ctx context.Context, from *past.Files, at past.Moment, to con
 }
 
 // The other members send the operator to the leader's host, whose files may begin later than theirs.
-const adviceOtherMember = "a member that has lately copied its data lacks the earlier history: " +
+const adviceOtherMember = "a member that recently synced from a snapshot lacks the earlier history: " +
 	"give a backup as --from, or run paddock handover until a member with older files leads, " +
 	"and repeat the command on its host"
 
@@ -94,7 +94,7 @@ func warnOfOtherEnsemble(ctx context.Context, from *past.Files, to control.Admin
 		found, err = provenance.Relate(ctx, from, server)
 	}
 	if err != nil {
-		from.Warnf("%s has not said whether these files are its ensemble's: %v", leader.Host, err)
+		from.Warnf("cannot verify with %s that these files belong to its ensemble: %v", leader.Host, err)
 	} else if found.For(evidence.WriteBack) == evidence.Warn {
 		from.Warnf("%v", found.Err(from.String(), leader.Host))
 	}

@@ -161,18 +161,21 @@ func (r *run) addBase(p *plan, snapshots []storage.File, have end) (end, error) 
 			continue
 		}
 		if p.First = shows; have.zxid != none {
-			p.Warnings = append(p.Warnings, fmt.Sprintf("no log continues the backup, so it has no restore points between %s and %s",
+			p.Warnings = append(p.Warnings, fmt.Sprintf("the transaction logs have a gap since the last backup, "+
+				"so there are no restore points between %s and %s",
 				have.zxid, p.First))
 		}
 		return end{zxid: f.Zxid}, nil
 	}
 	switch {
 	case len(snapshots) > 0:
-		return end{}, fmt.Errorf("no intact snapshot leads to %s: %s", p.Last, p.Warnings[len(p.Warnings)-1])
+		return end{}, fmt.Errorf("no intact snapshot from which to replay the logs up to %s: %s",
+			p.Last, p.Warnings[len(p.Warnings)-1])
 	case have.zxid != none:
-		return end{}, otherHistory("neither a log nor a snapshot leads from %s to %s", have.zxid, p.Last)
+		return end{}, otherHistory("no transaction log or snapshot covers the range from %s to %s", have.zxid, p.Last)
 	}
-	return end{}, fmt.Errorf("no snapshot leads to %s: paddock log verify shows what is missing", p.Last)
+	return end{}, fmt.Errorf("no snapshot from which to replay the logs up to %s: "+
+		"paddock log verify shows what is missing", p.Last)
 }
 
 // addSnapshot checks f, and adds it or a warning to p.
@@ -180,7 +183,8 @@ func (r *run) addSnapshot(p *plan, f storage.File) (shows proto.Zxid, ok bool) {
 	r.Progress.Start("checking "+f.Name, f.Size, "bytes")
 	facts, err := storage.CheckSnapshot(r.pace, f)
 	if err == nil && facts.Shows > p.Last {
-		err = fmt.Errorf("%s shows %s, which is after the last committed transaction in the logs", f.Path, facts.Shows)
+		err = fmt.Errorf("%s includes zxid %s, which is after the last committed transaction in the logs",
+			f.Path, facts.Shows)
 	}
 	if err != nil {
 		p.Warnings = append(p.Warnings, "a snapshot is left out: "+err.Error())

@@ -75,7 +75,8 @@ func (r *Restore) load(ctx context.Context, from *past.Files, at past.Moment, wr
 		r.GivenUp += max(0, int64(written-end))
 	} else if written > end {
 		r.GivenUp += int64(written.Counter())
-		from.Warnf("the target has had elections since the files end: it may give up more than %d transactions", r.GivenUp)
+		from.Warnf("the target has had leader elections since the last transaction in these files: "+
+			"the restore may discard more than %d transactions", r.GivenUp)
 	}
 	if opt.Review != nil {
 		if err := opt.Review(*r); err != nil {

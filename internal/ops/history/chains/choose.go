@@ -53,7 +53,8 @@ func CheckNoHistory(ctx context.Context, name string) error {
 	if err != nil || s.history == "" || len(t.all) == 0 {
 		return nil // the command itself reports a store that fails
 	}
-	return fmt.Errorf("%s names a history, which can only be read. Name the whole backup destination, %s", name, t.top)
+	return fmt.Errorf("%s selects one backup series, which is read-only. Specify the backup destination, %s",
+		name, t.top)
 }
 
 // connect opens the store, once. A place that has @1 in its own name stays readable.
@@ -112,7 +113,8 @@ func (t *target) choose(name string) (*history, error) {
 	}
 	switch len(found) {
 	case 0:
-		return nil, fmt.Errorf("%s has no history %s, but %d others:%s", t.top, name, len(t.histories), describe(t.histories))
+		return nil, fmt.Errorf("%s has no backup series %s; it has %d others:%s",
+			t.top, name, len(t.histories), describe(t.histories))
 	case 1:
 		return found[0], nil
 	}

@@ -150,7 +150,7 @@ func TestEnsemblesShareATarget(t *testing.T) {
 		r.wantZnodes("1", "now", "/shop /shop/a")
 		r.wantZnodes(r.chains()[1].name, "now", "/test /test/b")
 		_, err := r.open("3", "now")
-		wantText(r.T, err, "has no history 3")
+		wantText(r.T, err, "has no backup series 3")
 		var restarted Schedule
 		restarted.Recall(r.Context(), r.store)
 		if !restarted.Status().LastSuccess.IsZero() {
@@ -223,13 +223,13 @@ func TestRemoveHistory(t *testing.T) {
 			removed, err := RemoveHistory(r.Context(), r.store, name, dryRun)
 			return fmt.Sprint(len(removed), " ", err)
 		}
-		wantText(r.T, remove("1", false), "no history with the whole name")
-		wantText(r.T, remove(r.chains()[1].name, false), "no history with the whole name")
+		wantText(r.T, remove("1", false), "no backup series with the full name")
+		wantText(r.T, remove(r.chains()[1].name, false), "no backup series with the full name")
 		wantText(r.T, remove(all[0].Name, true), "2 <nil>")
 		r.wantChains("1 2 3")
 		wantText(r.T, remove(all[0].Name, false), "2 <nil>")
-		wantText(r.T, remove(all[0].Name, false), "no history with the whole name")
-		wantText(r.T, remove(all[1].Name, false), "the only history")
+		wantText(r.T, remove(all[0].Name, false), "no backup series with the full name")
+		wantText(r.T, remove(all[1].Name, false), "the only backup series")
 		r.backUp(r.opt.DataDir, 0, "3", 0)
 	})
 }
@@ -268,7 +268,7 @@ func TestRestoredServerContinuesTheHistory(t *testing.T) {
 		r.backUp(r.write(r.TempDir()), 0, "1 2 3", 1) // an empty replacement
 		restored := r.write(r.restoreTo("1", "0x2"), "/later")
 		r.opt.Unattended = false
-		wantText(r.T, r.backUp(restored, 0, "1 2 3 4", 0).Warnings, "no log continues")
+		wantText(r.T, r.backUp(restored, 0, "1 2 3 4", 0).Warnings, "no transaction log follows")
 		r.wantZnodes("", "now", "/later /shop")
 		r.wantZnodes("", "0x5", "/shop /wrong")
 		r.backUp(restored, 7*day+time.Minute, "4 5", 0)

@@ -158,7 +158,7 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 			return earlier, err
 		}
 	}
-	s.warnf("%s has lost a part; %s", all[i], all[i].nameEarlier(all[i-1]))
+	s.warnf("%s has missing or damaged files; %s", all[i], all[i].nameEarlier(all[i-1]))
 	return files, nil
 }
 
@@ -171,7 +171,7 @@ func (c *chain) nameEarlier(before *chain) string {
 	if c.has(follows + before.name) {
 		return "the chain before it is " + before.String()
 	}
-	return "the chain before it is " + before.String() + ", though no log joins the two"
+	return "the chain before it is " + before.String() + ", but the transaction logs have a gap between the two"
 }
 
 // inPredecessors returns the files of a chain that has m, and the same history as the last of all, or nil.
@@ -194,7 +194,7 @@ func (s *Source) inPredecessors(ctx context.Context, all []*chain, m past.Moment
 			return nil, err
 		}
 		if files.Covers(ctx, m) {
-			s.warnf("%s has lost that point in time, so an earlier chain is read: %s", damaged, c)
+			s.warnf("%s is damaged at that point in time, so reading an earlier backup chain: %s", damaged, c)
 			return files, nil
 		}
 	}
@@ -255,7 +255,8 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 	case err != nil:
 		return 0, err
 	case found > 0 && since != until && !s.beginsBy(ctx, c, since):
-		s.warnf("no chain reaches from %s to %s: earlier points in time are in %s", since, cmp.Or(until.String(), "now"), all[found-1])
+		s.warnf("no single backup chain covers the range from %s to %s: earlier points in time are in %s",
+			since, cmp.Or(until.String(), "now"), all[found-1])
 	case found < len(all)-1:
 		s.warnf("the newest chain does not have that moment, so an earlier one is read: %s", c)
 	}

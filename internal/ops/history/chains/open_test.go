@@ -47,7 +47,7 @@ func TestChoiceOfAChain(t *testing.T) {
 		wantText(r.T, warnings, "the chain before it is "+r.chains()[0].String())
 		r.spoil(r.chains()[1], manifest.Name, true)
 		_, err := r.restored("now")
-		wantText(r.T, err, "the chain before it is "+r.chains()[0].String()+", though no log joins the two")
+		wantText(r.T, err, "the chain before it is "+r.chains()[0].String()+", but the transaction logs have a gap")
 		r.wantRestored("0x20", "0x20")
 	})
 }

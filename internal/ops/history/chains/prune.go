@@ -33,8 +33,9 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	}
 	if len(others) > 0 {
 		r.Others = len(others)
-		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, and a restore must name its history; "+
-			"this server has %s. Give each ensemble its own destination, and remove what nobody needs with paddock backup histories:%s",
+		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, "+
+			"and a restore must specify a backup series; this server's series is %s. "+
+			"Give each ensemble its own destination, and remove unneeded series with paddock backup histories:%s",
 			t.top, t.historyOf(own).name(), describe(others))
 	}
 	for _, c := range t.all {
@@ -100,9 +101,10 @@ func RemoveHistory(ctx context.Context, s store.Store, name string, dryRun bool)
 	i := slices.IndexFunc(t.histories, func(h *history) bool { return h.name() == name })
 	switch {
 	case i < 0:
-		return nil, fmt.Errorf("%s has no history with the whole name %q, so nothing was removed%s", t.top, name, describe(t.histories))
+		return nil, fmt.Errorf("%s has no backup series with the full name %q, so nothing was removed%s",
+			t.top, name, describe(t.histories))
 	case len(t.histories) == 1:
-		return nil, fmt.Errorf("%s is the only history in %s, so nothing was removed", name, t.top)
+		return nil, fmt.Errorf("%s is the only backup series in %s, so nothing was removed", name, t.top)
 	}
 	// The oldest chain goes last, so that the rest keeps its name for a second attempt.
 	for _, c := range slices.Backward(chainsOf(t.histories[i].lines...)) {
@@ -133,7 +135,8 @@ func Expired(ctx context.Context, s store.Store, limit time.Time, server func() 
 	if len(t.histories) > 1 {
 		opt, err := server()
 		if err != nil {
-			return nil, fmt.Errorf("%s holds several histories, and only the server's files show which one would expire: %w", t.top, err)
+			return nil, fmt.Errorf("%s holds several backup series, "+
+				"and the server's files are needed to determine which one would expire: %w", t.top, err)
 		}
 		own, err = t.ownLine(ctx, opt)
 		if err != nil || own == nil {

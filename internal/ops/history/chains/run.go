@@ -68,7 +68,7 @@ func Run(ctx context.Context, s store.Store, opt Options) (Report, error) {
 			pruneErr = fmt.Errorf("%w; to let the bucket expire them, leave out --keep-for", pruneErr)
 		}
 		if pruneErr != nil {
-			err = errors.Join(err, fmt.Errorf("old chains remain: %w", pruneErr))
+			err = errors.Join(err, fmt.Errorf("failed to delete old backup chains: %w", pruneErr))
 		}
 	}
 	return r.Report, err
@@ -219,14 +219,17 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	parent, hasParent := parentIn(claims)
 	switch {
 	case hasParent:
-		r.warnf("a new chain is needed: no log continues %s, as after a restore, so point-in-time restore may have a gap", r.store.Path(parent))
+		r.warnf("a new chain is needed: no transaction log follows on from %s (normal after a restore), "+
+			"so point-in-time restore may have a gap", r.store.Path(parent))
 	case len(claims) < len(t.unarchived()) && !r.Unattended:
-		return fmt.Errorf("%w: it continues no chain in %s (if the server was restored or wiped, back up into a new place, or give --keep-for)",
+		return fmt.Errorf("%w: no backup chain in %s can be extended (if the server was restored or wiped, "+
+			"back up to a new destination, or use --keep-for)",
 			backup.ErrOtherHistory, t.top)
 	case isDamage(newest.load(ctx)) && !newest.unfinished(), newest.archived:
 		r.warnf("a new chain is needed: %v", newest.load(ctx))
 	default:
-		r.warnf("a new chain is needed: the server's history continues none in %s; the server was restored or wiped, or is another one", t.top)
+		r.warnf("a new chain is needed: the server's history matches no backup chain in %s; "+
+			"the server was restored or wiped, or belongs to another ensemble", t.top)
 	}
 	return r.beginChain(ctx, t, "", notesOf(claims))
 }

@@ -126,7 +126,7 @@ func TestGapKeepsWhatIsBeforeIt(t *testing.T) {
 		r.runAfter(0, "1")
 		time.Sleep(time.Hour)
 		r.serve(purged)
-		wantText(r.T, r.runAfter(0, "1 2").Warnings, "no log continues")
+		wantText(r.T, r.runAfter(0, "1 2").Warnings, "no transaction log follows")
 		r.wantRestored("now", "0x52")
 		r.wantRestored("0x20", "0x20")
 	})
@@ -139,7 +139,7 @@ func TestGapAdmitsNoOtherServer(t *testing.T) {
 		r.serve(purged)
 		r.opt.Unattended = false
 		_, err := r.try()
-		wantText(r.T, err, "it continues no chain")
+		wantText(r.T, err, "can be extended")
 		r.opt.Unattended = true
 		r.runAfter(0, "1 2")
 	})

@@ -27,7 +27,7 @@ func Histories(ctx context.Context, s store.Store) (all []Summary, err error) {
 		return nil, err
 	}
 	if len(t.histories) == 0 {
-		return nil, fmt.Errorf("%s holds no chains of backups", t.top)
+		return nil, fmt.Errorf("%s has no backups made with --every or --keep-for", t.top)
 	}
 	for _, h := range t.histories {
 		all = append(all, h.summary())

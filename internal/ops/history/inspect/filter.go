@@ -29,7 +29,7 @@ type Filter struct {
 // SetPath selects a znode and its descendants.
 func (f *Filter) SetPath(s string) error {
 	if !strings.HasPrefix(s, "/") {
-		return errors.New("a path begins with a slash")
+		return errors.New("the path must begin with a slash")
 	}
 	f.Path = strings.TrimSuffix(path.Clean(s), "/")
 	return nil
@@ -61,7 +61,7 @@ func (f *Filter) SetZxids(s string) error {
 // warnOfPath is for a search that has found nothing, perhaps because the path is misspelt.
 func (f *Filter) warnOfPath(files *past.Files) {
 	if f.Path != "" {
-		files.Warnf("nothing that the flags select is at or below %s", f.Path)
+		files.Warnf("nothing at or below %s matches the filters", f.Path)
 	}
 }
 

@@ -140,7 +140,7 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 	}
 	defer s.Close()
 	if !s.hasLogs {
-		err = errors.New("a snapshot is rebuilt from a directory with snapshots and logs")
+		err = errors.New("rebuilding a snapshot requires a directory with both snapshots and transaction logs")
 	}
 	if files.AcceptLoss && s.Differs != nil {
 		files.Warnf("digest mismatch between the tree and the logs, so acknowledged writes are lost")

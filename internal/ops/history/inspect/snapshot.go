@@ -38,7 +38,8 @@ func load(ctx context.Context, files *past.Files, at past.Moment, salvage bool) 
 	case at.IsLatest():
 		until = storage.Latest
 	case src.IsFile():
-		return nil, fmt.Errorf("only logs can tell the transaction at %s: name the directory of %s", at, files)
+		return nil, fmt.Errorf("transaction logs are needed to find the zxid at %s: "+
+			"specify the directory that contains %s", at, files)
 	default:
 		p, err := files.Resolve(ctx, at)
 		if until = p.Zxid; err != nil {

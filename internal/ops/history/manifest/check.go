@@ -76,7 +76,8 @@ func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 			return nil, err
 		}
 		if m, err := Decode(text); err != nil {
-			r.Flaws = append(r.Flaws, &Flaw{Name: info.Name, Text: fmt.Sprintf("%s: %v (without it, the other files count as they are)", path, err)})
+			r.Flaws = append(r.Flaws, &Flaw{Name: info.Name, Text: fmt.Sprintf("%s: %v (if you remove this manifest, "+
+				"the other files are used without being checked against it)", path, err)})
 		} else {
 			all = append(all, m)
 			r.merge(m)

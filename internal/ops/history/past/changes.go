@@ -136,7 +136,8 @@ func (s *search) step(st step) error {
 		s.missing = nil
 	case s.beginsAt(st):
 		if s.missing = nil; st.gap && st.txn == nil {
-			s.reader.Warnf("the changes begin after %s, which only a snapshot has", st.to)
+			s.reader.Warnf("changes are available only after %s: that state comes from a snapshot, "+
+				"with no transaction log leading up to it", st.to)
 		}
 	case s.missing != nil:
 		s.missing.Before = st.to

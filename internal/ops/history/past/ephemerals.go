@@ -30,7 +30,8 @@ func (r *changeReader) changes(s step, wanted bool) []Change {
 	}
 	if wanted && namesNoZnodes(s.txn) && !r.complete {
 		if r.complete = !s.gap && r.recall(s.from); !r.complete {
-			r.Warnf("the ends of sessions name no znodes in these logs: the removal of ephemeral znodes older than the logs may be missing")
+			r.Warnf("closeSession transactions in these logs do not list the deleted znodes: " +
+				"the removal of ephemeral znodes older than the logs may be missing")
 		}
 	}
 	if list := r.known.apply(s.txn); wanted {

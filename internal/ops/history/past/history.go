@@ -70,8 +70,8 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		for _, id := range slices.Sorted(maps.Keys(unnamed)) {
 			names = append(names, fmt.Sprint("server ", id))
 		}
-		f.Warnf(UnknownAuthors+": give --clients the dataDir/.paddock.clients*, audit log or log of %s, "+
-			"where they began", strings.Join(names, " and "))
+		f.Warnf(UnknownAuthors+": set --clients to the dataDir/.paddock.clients* files, "+
+			"audit log or server log of %s, where the sessions were created", strings.Join(names, " and "))
 	}
 	return cmp.Or(err, incomplete)
 }

@@ -59,9 +59,9 @@ func (f *Files) Check(ctx context.Context) (*manifest.Report, error) {
 		}
 		r = new(manifest.Report)
 	case r.Manifest != nil && len(r.Unlisted) > 0:
-		f.Warnf("no manifest lists %s, so a lost end would go unnoticed", strings.Join(r.Unlisted, ", "))
+		f.Warnf("no manifest lists %s, so truncation cannot be detected", strings.Join(r.Unlisted, ", "))
 	case r.Manifest == nil && slices.ContainsFunc(r.Unlisted, func(name string) bool { return strings.HasPrefix(name, "log.") }):
-		f.Warnf("%s has no manifest, so a lost end would go unnoticed", f.DataDir)
+		f.Warnf("%s has no manifest, so truncation cannot be detected", f.DataDir)
 	}
 	f.checked = checked{*r, isBackup, infos}
 	return r, nil

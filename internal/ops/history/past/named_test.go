@@ -64,5 +64,5 @@ func TestGapOfOneTransaction(t *testing.T) {
 	s.log(3, 30, "+/b")
 	s.wantChanges(Query{Since: AtZxid(2)}, "0x1 0x3", "create /b")
 	s.wantChanges(Query{Since: AtZxid(2), typed: true}, "create /b")
-	s.wantWarning("the changes begin after 0x2")
+	s.wantWarning("changes are available only after 0x2")
 }

@@ -172,7 +172,8 @@ func (l *listing) checkLookalike(m Moment) error {
 	}
 	for _, file := range slices.Concat(l.snapshots, l.logs) {
 		if file.Zxid == m.lookalike {
-			return fmt.Errorf("%xd is ambiguous beside %s: write %s for that zxid, or %[1]xd0h for the age", int64(m.lookalike)>>4, file.Name, m.lookalike)
+			return fmt.Errorf("%xd could be an age in days or the zxid of %s: write %s for that zxid, "+
+				"or %[1]xd0h for the age", int64(m.lookalike)>>4, file.Name, m.lookalike)
 		}
 	}
 	return nil
@@ -190,7 +191,7 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 		covered = true
 	case m.kind == byTime && !covered && next.restore:
 		covered = true
-		l.Warnf("%s is between %s and a restore, whose time is known only from its file", m, at)
+		l.Warnf("%s is between %s and a restore, whose time is estimated from its snapshot file", m, at)
 	case m.kind == byTime && next == nil:
 		l.Warnf("the files end before %s, at %s", m, at)
 	}

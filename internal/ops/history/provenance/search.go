@@ -194,7 +194,7 @@ func (s *search) conflict(sample Sample) string {
 	case lacks && !s.unreadable && len(s.snapshots) > 0:
 		return fmt.Sprintf("the server has a znode from %s (%s), which the files do not know", created.Zxid, past.Stamp(created.Time))
 	case contradicts:
-		return fmt.Sprintf("the files have another transaction at %s", contradicted.Zxid)
+		return fmt.Sprintf("the files have a different transaction at %s", contradicted.Zxid)
 	}
 	return ""
 }

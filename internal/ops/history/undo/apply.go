@@ -26,7 +26,8 @@ func (p *Plan) Apply(ctx context.Context) error {
 	advice := p.advise("run the command again to finish", "undo again to finish")
 	widened := func(w *subtree.Write) bool { return w.Create && !slices.Equal(w.Interim, w.ACL) }
 	if (done > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
-		advice += " with the same login: the ACLs of new znodes still have your credentials, and may refuse creates"
+		advice += " with the same login: the ACLs of new znodes still have a temporary entry for your identity, " +
+			"and may deny creates by other clients"
 	}
 	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done, p.Transactions(), p.withRemedy(err), advice)
 }

@@ -85,6 +85,6 @@ func TestValueChangesDuringUndo(t *testing.T) {
 		s.expectError(p.Apply(s.ctx), "another client changed it")
 		s.do(remove(a))
 		_, err := NewPlan(s.ctx, s.c, target, Options{})
-		s.expectError(err, "has been deleted since")
+		s.expectError(err, "was deleted after")
 	})
 }

@@ -50,7 +50,8 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 		return err
 	}
 	refuse := func(which, alternative string) error {
-		return fmt.Errorf("%s must refuse other clients' creates while its sequence counter rises, which needs a login%s: %s", w.Path, which,
+		return fmt.Errorf("%s needs a temporary ACL to block other clients' creates while its sequence counter is "+
+			"raised, which needs a login%s: %s", w.Path, which,
 			p.advise("add --auth digest:USER:PASSWORD with any new name"+alternative, "add credentials of the scheme digest, with any new name"))
 	}
 	switch {

@@ -47,7 +47,8 @@ func (p *Plan) checkRaise() error {
 	if j.rise() <= p.opt.MaxRaise {
 		return nil
 	}
-	return fmt.Errorf("the version of %s must rise by %d and its sequence counter by %d: %s --max-raise %d",
+	return fmt.Errorf("the version of %s must rise by %d and its sequence counter by %d, which exceeds the limit: "+
+		"%s --max-raise %d",
 		j.path, max(j.Sets, j.ACLSets), j.Behind, p.advise("add", "run paddock undo with"), j.rise())
 }
 

@@ -180,7 +180,8 @@ func (p *Plan) compare(context.Context) error {
 			p.warn(warnEphemeral, j.path)
 			continue
 		case j.valueOnly && j.Create:
-			return fmt.Errorf("%s has been deleted since the files end, so its value cannot be taken back (the server's own files have the deletion)", j.path)
+			return fmt.Errorf("%s was deleted after the last transaction in these files, "+
+				"so its value cannot be reverted (the server's own files include the deletion)", j.path)
 		case j.valueOnly && j.have.Denied == nil:
 			p.compareValue(j)
 			parents[j.path] = j

@@ -111,7 +111,8 @@ func (s *search) target(ctx context.Context) (*Target, error) {
 	}
 	if len(t.znodes) == 0 {
 		return t, fmt.Errorf("%w at or below %s from %s to %s (paddock history lists the changes)%s",
-			s.nothing, s.Path, s.Since, cmp.Or(s.Until.String(), "the end of the files"), strings.Join(append([]string{""}, s.warnings...), "; "))
+			s.nothing, s.Path, s.Since, cmp.Or(s.Until.String(), "the last logged transaction"),
+			strings.Join(append([]string{""}, s.warnings...), "; "))
 	}
 	t.from, t.to, t.warnings = s.first, s.last, s.warnings
 	t.changes = s.changes

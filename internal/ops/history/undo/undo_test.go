@@ -167,7 +167,7 @@ func (s *site) interrupt(login string, target *Target, opt Options) {
 			}
 		}
 	}}))
-	s.expectError(s.plan(target, opt).Apply(ctx), "still have your credentials")
+	s.expectError(s.plan(target, opt).Apply(ctx), "still have a temporary entry")
 }
 
 func TestNoOldNumberBetweenTransactions(t *testing.T) {

@@ -199,7 +199,8 @@ func (a Admin) do(req *http.Request, command string, answer any) error {
 	case command == plainText:
 		return &Refusal{Status: res.StatusCode, Text: strings.TrimSpace(string(body))}
 	case foreign && res.StatusCode == http.StatusForbidden:
-		return fmt.Errorf("%s, but not from an admin server, or its admin.allowedHosts lacks this name", res.Status)
+		return fmt.Errorf("%s: either this is not an admin server, "+
+			"or admin.allowedHosts does not include this hostname", res.Status)
 	case foreign:
 		return fmt.Errorf("%s, but not from an admin server; if admin.commandURL is set, give the full URL", res.Status)
 	case strings.HasPrefix(head.Error, "Unknown command"):

@@ -66,5 +66,6 @@ func (m Members) Lacks(ids []int64) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the servers %v are not members, and only %v vote. Try again when they follow the leader, and its server list names them", missing, m.Voters)
+	return fmt.Errorf("servers %v have not joined; the voters are %v. "+
+		"Retry once they have synced and are in the leader's server list", missing, m.Voters)
 }

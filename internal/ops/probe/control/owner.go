@@ -93,13 +93,14 @@ func Advice(err error) string {
 	case Unauthorized(err):
 		return adviceOnAuth + "; or " + asOwner
 	case r.Status == http.StatusServiceUnavailable && r.Unproved != nil:
-		return fmt.Sprintf("if only the image's default has switched it off, %s (%v)", asOwner, r.Unproved)
+		return fmt.Sprintf("if the command is disabled only by the image's default settings, %s (%v)",
+			asOwner, r.Unproved)
 	}
 	return ""
 }
 
-const adviceOnAuth = "--auth must give an identity of admin.operators, or one that the client port allows everything " +
-	"(unless admin.operatorsOnly is set)"
+const adviceOnAuth = "--auth must give an identity listed in admin.operators, " +
+	"or one with full access through the client port (unless admin.operatorsOnly is set)"
 
 // Locate returns the admin server of the server with that client address, which must be on this host.
 func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.URL, error) {

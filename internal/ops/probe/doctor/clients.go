@@ -118,7 +118,8 @@ var libraryFaults = []struct {
 		return c.LastXid > year2020 && near(int64(c.WatchedBytes+4*c.Watches), maxBuffer)
 	},
 	warning,
-	"has the xids of Apache's C library, which restores all watches in one packet, and its watches nearly fill jute.maxbuffer",
+	"appears to use Apache's C client library, which restores all watches in one packet, " +
+		"and its watches nearly fill jute.maxbuffer",
 	"Above that limit it cannot reconnect (ZOOKEEPER-706). Spread the watches over several sessions, or raise jute.maxbuffer.",
 }}
 

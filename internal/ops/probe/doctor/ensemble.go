@@ -81,7 +81,8 @@ func (e *exam) checkCoverage(members []*server) {
 			missing = append(missing, label(m.ID))
 		}
 	}
-	e.unchecked(members[i], "nothing is known of "+strings.Join(missing, ", ")+": either down, or its client address must be given as an argument",
+	e.unchecked(members[i], "no information about "+strings.Join(missing, ", ")+
+		": either down, or the client address must be passed as an argument",
 		"members", "peers", "digests", "epochs")
 }
 

@@ -82,7 +82,7 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 		servertest.Await(t, "the leader's notice", func() bool { return e.Server(leader).Local().Health().SyncedFollowers == 1 })
 		const short = "error peers .* only 2 of the 3 voters"
 		c.finds(e.Server(leader).ConfigFile(), fmt.Sprintf("error peers .* election port of server.%d is unreachable", lost))
-		has(t, c.finds(e.Addr(4), short), fmt.Sprintf("nothing is known of server.%d:", lost))
+		has(t, c.finds(e.Addr(4), short), fmt.Sprintf("no information about server.%d:", lost))
 
 		ln, err := testnet.Listen(t, "127.0.0.1:"+strings.Split(e.Members[lost-1], ":")[1])
 		must(t, err)

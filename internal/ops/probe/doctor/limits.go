@@ -45,7 +45,8 @@ func (e *exam) checkRules(s *server) {
 	}
 	for _, r := range s.diag.Limits {
 		if r.Temporary && saved[r.Name] != r.Fingerprint {
-			e.find(note, "limits", s, "%s%s was set while the server ran, and ends at its next start", config.LimitPrefix, r.Name).
+			e.find(note, "limits", s,
+				"%s%s was set at runtime, and will be lost when the server restarts", config.LimitPrefix, r.Name).
 				advise("Put the limit into zoo.cfg if it should stay.")
 		}
 		if r.NoZnode {

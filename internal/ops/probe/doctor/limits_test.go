@@ -27,7 +27,7 @@ func TestRulesThatDiffer(t *testing.T) {
 		set(3, "limit.a", "path:/ bytes=2K")
 		set(1, "limit.b", "sasl:ann")
 		set(3, "limit.b", "sasl:ann")
-		const temporary = "note limits .* ends at its next start"
+		const temporary = "note limits .* will be lost when the server restarts"
 		c.finds(files(e), "warning limits "+e.Server(2).ConfigFile()+": it lacks limit.b",
 			"warning limits "+e.Server(3).ConfigFile()+": its limit.a differs", temporary, temporary, temporary)
 	})

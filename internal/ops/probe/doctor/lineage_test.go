@@ -43,7 +43,7 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 
 		e.Stop(1)
 		must(t, os.WriteFile(filepath.Join(dir, "version-2", datadir.LineageFile), []byte("?"), 0o600))
-		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a lineage")
+		offline(t).finds(e.Server(1).ConfigFile(), "error lineage .*not a valid lineage file")
 	})
 }
 

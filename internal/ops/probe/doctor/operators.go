@@ -20,9 +20,11 @@ func (e *exam) checkOperators(s *server, v tree.View) {
 	root := v.ACL(v.Find("/"))
 	others := slices.DeleteFunc(v.ACLsInUse(v.Find(proto.ConfigPath)), func(list []proto.ACL) bool { return slices.Equal(list, root) })
 	if permsOfWorld(root)&proto.PermAdmin != 0 && slices.ContainsFunc(others, closed) {
-		e.find(warning, "config", s, "the root is open, other znodes are closed, and admin.operators is not set: "+
-			"a client can take the root for itself, and then reach all znodes through the admin server").
-			advise("Set admin.operators to those who take backups, or to nothing. Or close the root.")
+		e.find(warning, "config", s, "anyone can change the ACL of /, other znodes have restrictive ACLs, "+
+			"and admin.operators is not set: a client can make itself the only administrator of /, "+
+			"and then access all znodes through the admin server").
+			advise("Set admin.operators to the identities that take backups, or to an empty value. " +
+				"Or restrict the ACL of /.")
 	}
 }
 

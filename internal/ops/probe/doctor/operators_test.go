@@ -28,7 +28,7 @@ func TestOpenRootWithoutOperators(t *testing.T) {
 		closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "192.0.2.1"}}
 		_, err := client.Create(t.Context(), "/closed", nil, closed, 0)
 		must(t, err)
-		finds("", "warning config .*the root is open, other znodes are closed, and admin.operators is not set", unset)
+		finds("", "warning config .*anyone can change the ACL of /, .* and admin.operators is not set", unset)
 		finds("admin.operatorsOnly=true")
 		finds("admin.operators=", unset)
 		finds("admin.operators=ip:192.0.2.1", unset)

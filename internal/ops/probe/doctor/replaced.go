@@ -50,7 +50,8 @@ func (e *exam) checkRepairs(s *server, r storage.RepairStatus) {
 				`Fix the error that its log shows after "cannot repair the data files". ` +
 				`If you renamed a directory, see docs/data/storage.md#a-renamed-directory.`)
 	case r.PreviousExists:
-		e.find(note, "logs", s, "its data directory was switched while it was running").advise(storage.AdviceSwitched + ".")
+		e.find(note, "logs", s, "its data directory was switched to another directory while it was running").
+			advise(storage.AdviceSwitched + ".")
 	}
 }
 

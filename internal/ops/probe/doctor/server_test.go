@@ -180,7 +180,7 @@ func TestWatchesOfCLibrary(t *testing.T) {
 		watcher(t, s.Addr(), false, 1, 500)
 		watcher(t, s.Addr(), false, started, 10)
 		who := watcher(t, s.Addr(), false, started, 500)
-		c.finds(s.ConfigFile(), "warning library .* the client "+who+" has the xids of Apache's C library")
+		c.finds(s.ConfigFile(), "warning library .* the client "+who+" appears to use Apache's C client")
 	})
 }
 

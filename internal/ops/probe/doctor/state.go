@@ -71,7 +71,8 @@ func (e *exam) checkState(s *server) {
 			adviseAs(serverStopped, advice)
 	case s.role() == "" && s.diag != nil && s.diag.DigestStatus.Differs: // checkGivenUp names the cause
 	case s.role() == "" && e.mayLeadUnseen():
-		e.unchecked(s, "with leaderServes=no, a leader responds like a server that has none", "server")
+		e.unchecked(s,
+			"with leaderServes=no, the leader cannot be distinguished from a server without a quorum", "server")
 	case s.role() == "" && e.hasError(s, "myid", "addresses", "epochs"), s.staysOut() && e.hasError(nil, "lineage"): // likewise
 	case e.badQuorumCert && (s.reason.kind == diag.QuorumSecurity || s.reason.kind == diag.QuorumPort): // likewise
 	case len(causes) > 0:

@@ -123,6 +123,7 @@ func TestTrialWithClosedZnodes(t *testing.T) {
 		startTrial(e, "4lw.commands.whitelist=*")
 		_, err := connect(t, e.Addr(4)).Create(t.Context(), "/closed", nil, []zk.ACL{{Perms: 1, Scheme: "ip", ID: "192.0.2.1"}}, 0)
 		must(t, err)
-		has(t, trialClinic(t, e, "3.8.6").finds(e.Addr()), `(?s)the tree was not compared in full.*ACLs hide 1 znode`)
+		has(t, trialClinic(t, e, "3.8.6").finds(e.Addr()),
+			`(?s)the tree was not compared in full.*ACLs prevent .* 1 znode`)
 	})
 }

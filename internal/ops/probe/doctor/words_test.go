@@ -103,7 +103,7 @@ func TestOtherMembersAtTheSamePort(t *testing.T) {
 		}
 		return toLeader(ctx, network, addr)
 	}
-	has(t, c.finds("zk2:2181"), `(?s)examined zk3:2181: follower.*nothing is known of server.1, server.4:`)
+	has(t, c.finds("zk2:2181"), `(?s)examined zk3:2181: follower.*no information about server.1, server.4:`)
 
 	follower["hash"] += "1" // neither is in a majority, so both are suspect
 	c.finds("zk2:2181", "error digests zk2:2181: .* at zxid 0x100000180", "error digests zk3:2181")

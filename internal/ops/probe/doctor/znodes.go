@@ -28,7 +28,8 @@ func (e *exam) compareZnodes(trial, voter *server) {
 	case err != nil:
 		e.unchecked(voter, "its znodes could not be compared: "+err.Error(), "digests")
 	case closed > 0:
-		e.unchecked(voter, fmt.Sprintf("ACLs hide %s and all below from the doctor; the rest is as on %s",
+		e.unchecked(voter, fmt.Sprintf("ACLs prevent the doctor from reading %s and any descendants; "+
+			"all other znodes match those on %s",
 			count(closed, "znode"), trial), "digests")
 	default:
 		trial.compared, voter.compared = true, true

@@ -174,7 +174,7 @@ func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err e
 		return r, err
 	}
 	if hidesNames(r) {
-		row.Note = "to see hidden names, name tops in 4lw.commands.whitelist: * alone is not enough"
+		row.Note = `to see hidden paths and clients, add "tops" to 4lw.commands.whitelist: * alone is not enough`
 	}
 	if r.Seconds == 0 { // the server has only begun to record
 		forgetRates(&r.Total)

@@ -44,7 +44,8 @@ func (v *Value) Show() Shown {
 	switch text := strings.TrimPrefix(s.Text, bom); {
 	case len(v.plain) == 0:
 	case len(v.plain) > maxHighlighted:
-		s.Tokens, note = []Token{{"plain", s.Text}}, fmt.Sprintf("A value above %d KiB is not laid out.", maxHighlighted>>10)
+		s.Tokens, note = []Token{{"plain", s.Text}}, fmt.Sprintf("A value above %d KiB is not formatted.",
+			maxHighlighted>>10)
 	case v.Format == Hex:
 		s.Tokens = highlight(nil, hex.Dump(v.plain), hexSyntax)
 		s.Decoded = decodeBinary(v.plain)

@@ -85,7 +85,8 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 		take(e.End)
 	}
 	if out = append(out, rest...); decode(out, charset) != decode([]byte(text), UTF8) { // as when \r meets \n
-		return nil, errors.New("the edit would join bytes that belong apart: edit the value as hex")
+		return nil, errors.New("the edit would merge adjacent bytes into a different character or line ending: " +
+			"edit the value as hex")
 	}
 	return out, nil
 }

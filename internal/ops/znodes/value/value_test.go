@@ -52,7 +52,8 @@ func TestShow(t *testing.T) {
 		{"not packed", "a", View{Packing: Gzip}, View{Text, UTF8, Plain}, "a", "not decompressed with gzip"},
 		{"bytes after zlib", packed("a", Zlib) + "b", View{}, View{Hex, UTF8, Plain}, "", "other bytes follow"},
 		{"too large to unpack", packed(strings.Repeat("a", MaxUnpacked+1), Gzip), View{}, View{Hex, UTF8, Plain}, "", "more than 4 MiB"},
-		{"too large to lay out", `["` + strings.Repeat("a", maxHighlighted) + `"]`, View{}, View{JSON, UTF8, Plain}, "", "not laid out"},
+		{"too large to lay out", `["` + strings.Repeat("a", maxHighlighted) + `"]`, View{}, View{JSON, UTF8, Plain}, "",
+			"not formatted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := Open([]byte(c.data), c.ask).Show()
