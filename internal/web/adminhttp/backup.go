@@ -64,7 +64,8 @@ func (s *Server) confirm(x exchange, byRoot bool, refused error) error {
 		return s.forbid(x.req, refused)
 	}
 	if byRoot {
-		s.log.Warn("only the root's ACL allows this command, and whoever may set that ACL can run it: set admin.operators",
+		s.log.Warn("this command is protected only by the ACL of /, so anyone who can change that ACL can run it: "+
+			"set admin.operators",
 			"command", x.command, "peer", x.req.RemoteAddr, "identities", s.zk.Authority().PublicNames(x.caller.Claimed))
 	}
 	return nil
@@ -102,7 +103,7 @@ func (s *Server) sendSnapshot(x exchange) error {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", length)
 	if _, err := io.Copy(x, file); err != nil { // the client sees that the body is short
-		s.log.Warn("a snapshot was not sent whole", "peer", x.req.RemoteAddr, "err", err)
+		s.log.Warn("snapshot download interrupted", "peer", x.req.RemoteAddr, "err", err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func TestCertificateOpensNoZnodeWithoutASecureClientPort(t *testing.T) {
 		s := startWithCertificates(t, ca).withTLS(ca.Client(ca.Issue("billing")))
 		s.want(snapshotByCertificate, 200, "ZKSN")
 		s.put("/billing", 0, zk.ACL{Perms: proto.PermAll, Scheme: "x509", ID: "CN=billing"})
-		s.want(snapshotByCertificate, 403, "closed to this caller")
+		s.want(snapshotByCertificate, 403, "ACLs deny this caller")
 	})
 }
 

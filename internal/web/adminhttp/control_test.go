@@ -248,7 +248,7 @@ func TestWrongCommandsChangeNothing(t *testing.T) {
 			s.want(change(body), 400, text)
 		}
 		s.want(request{path: "/commands/change_settings?maxCnxns=5", auth: root}, 500, "Wrong method")
-		s.want(request{path: "/commands/end_session", auth: root, body: `{"session":"1f"}`}, 400, "no session id")
+		s.want(request{path: "/commands/end_session", auth: root, body: `{"session":"1f"}`}, 400, "not a session ID")
 		s.want(request{path: "/commands/end_session", auth: root, body: `{"id":"0x1"}`}, 400, "the field session")
 		s.want(request{path: "/commands/close_connection", auth: root, body: `{"connection":"127.0.0.1"}`}, 400, "IP:PORT")
 		s.want(request{path: "/commands/followers"}, 200, "alone")

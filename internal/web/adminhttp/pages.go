@@ -35,7 +35,7 @@ func (s *Server) setLogLevel(x exchange) error {
 	if err != nil || invalid != nil {
 		return refusal{http.StatusBadRequest, "the body must be debug, info, warn or error"}
 	}
-	s.log.Warn("the log's level is changed", "to", level, "peer", x.req.RemoteAddr)
+	s.log.Warn("log level changed", "to", level, "peer", x.req.RemoteAddr)
 	s.level.Set(level)
 	return s.logLevel(x)
 }

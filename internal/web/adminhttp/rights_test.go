@@ -146,7 +146,7 @@ func TestSnapshotAndRestoreFollowEveryACL(t *testing.T) {
 }
 
 func TestOperators(t *testing.T) {
-	const warning = "only the root's ACL"
+	const warning = "protected only by the ACL of /"
 	for name, row := range map[string]struct {
 		keys     keys
 		header   string
@@ -270,7 +270,7 @@ func TestZnodeClosedWhileASnapshotWaits(t *testing.T) {
 		})
 		servertest.Await(t, "an earlier snapshot to stall", func() bool { return disk.hook.Load() == nil })
 		running.Go(func() {
-			if _, body, err := s.try(snapshot); !strings.Contains(body, "closed to this caller") {
+			if _, body, err := s.try(snapshot); !strings.Contains(body, "ACLs deny this caller") {
 				t.Errorf("%.40q, %v", body, err)
 			}
 		})

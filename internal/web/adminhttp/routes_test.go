@@ -168,9 +168,9 @@ func TestOtherSpellingsNeedTheSame(t *testing.T) {
 		s := startSecured(t, nil)
 		s.closeBilling(proto.PermAll)
 		for _, path := range []string{"snap", "snapshot?streaming=TRUE", "snapshot?streaming=true&streaming=false", "%73napshot"} {
-			s.want(request{path: "/commands/" + path, auth: stranger}, 403, "closed to this caller")
+			s.want(request{path: "/commands/" + path, auth: stranger}, 403, "ACLs deny this caller")
 		}
-		s.want(request{path: "/commands/rest", auth: stranger, body: "x"}, 403, "closed to this caller")
+		s.want(request{path: "/commands/rest", auth: stranger, body: "x"}, 403, "ACLs deny this caller")
 		s.want(request{path: "/commands/snapshot?streaming=false&streaming=true", auth: stranger}, 200, `"error" : null`)
 		for _, alias := range []string{"wchc", "wchp"} {
 			s.want(request{path: "/commands/" + alias}, 200, "paths_left_out")

@@ -138,7 +138,7 @@ func (c *Console) Connect(ctx context.Context) {
 			}
 		}
 		if err != nil && ctx.Err() == nil {
-			c.opt.Log.Warn("an ensemble cannot be used now", "ensemble", call.Ensemble.Name, "err", err)
+			c.opt.Log.Warn("ensemble unavailable", "ensemble", call.Ensemble.Name, "err", err)
 		}
 	})
 }

@@ -130,7 +130,7 @@ func (c *Console) setName(call *api.Call) error {
 	who.name = strings.TrimSpace(in.Name)
 	switch {
 	case !who.token || who.user != "":
-		return api.BadRequest("only a login with the token takes a name")
+		return api.BadRequest("a display name can be set only after logging in with the token")
 	case len(who.name) > maxLoginName || strings.ContainsFunc(who.name, func(r rune) bool { return !unicode.IsGraphic(r) }):
 		return api.BadRequest("a name can have %d bytes of visible characters", maxLoginName)
 	}

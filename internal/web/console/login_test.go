@@ -86,7 +86,7 @@ func TestTokenOnlyForFiles(t *testing.T) {
 		stranger.Get("/api/v1/console").Want(200, `"history":false`)
 		owner.Get("/api/v1/console").Want(200, `"history":true`)
 		for _, target := range []string{"/api/v1/history?path=/", "/api/v1/znode?path=/a&at=now"} {
-			stranger.Get(target).Want(501, "need the token")
+			stranger.Get(target).Want(501, "requires the console")
 			owner.Get(target).Want(200)
 		}
 		stranger.Get("/watch/v1/a?strict=true").Want(501)

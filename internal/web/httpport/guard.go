@@ -28,7 +28,7 @@ type Guard struct {
 var (
 	ErrHost      = errors.New("the header Host does not name this machine: use localhost, or add the name to admin.allowedHosts")
 	ErrOrigin    = errors.New("the header Origin names another site: if it is yours, add its host to admin.allowedHosts")
-	ErrCrossSite = errors.New("a page of another site has caused this request")
+	ErrCrossSite = errors.New("cross-site request rejected")
 )
 
 // NewGuard returns the guard of a listener on addr, as the configuration spells it.

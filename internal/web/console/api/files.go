@@ -22,7 +22,7 @@ import (
 // OpenFiles returns the files of --from, for one caller. They ignore ACLs and the chroot.
 func (e *Ensemble) OpenFiles(ctx context.Context) (*past.Files, error) {
 	if e.From == "" {
-		return nil, noHistory("the console has no files of the ensemble %s", e.Name).
+		return nil, noHistory("the console has no snapshots or transaction logs for the ensemble %s", e.Name).
 			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
 	}
 	if !chains.In(e.From) {
@@ -46,7 +46,7 @@ func noHistory(format string, args ...any) *Error {
 func (c *Call) History(client *zk.Client) (*recall.Reader, error) {
 	ctx, e := c.Context(), c.Ensemble
 	if e.From != "" && !c.HasFiles {
-		return nil, noHistory("the files of the ensemble %s need the token", e.Name).
+		return nil, noHistory("viewing the history of the ensemble %s requires the console's token", e.Name).
 			WithHint("Open the link with the token, which the console printed or logged at its start.")
 	}
 	files, err := e.OpenFiles(ctx)

@@ -103,7 +103,7 @@ func explain(err error) error {
 	case errors.As(err, new(*subtree.CounterError)):
 		return as(http.StatusConflict, "Refused", "Leave the sequence counters out, but repeated sequence numbers can lose data.")
 	case errors.As(err, new(*subtree.AnonymousError)):
-		return as(http.StatusConflict, "Refused", "Add any credentials.")
+		return as(http.StatusConflict, "Refused", "Add credentials to this session first. Any identity will do.")
 	}
 	return err
 }

@@ -105,7 +105,7 @@ func (r request) childPage() (*childPage, error) {
 	case order != "bytes" && order != "natural" && p.statKey == nil:
 		return nil, api.BadRequest("order must be one of bytes, natural, changed, size, children")
 	case p.around != "" && (descending || p.statKey != nil):
-		return nil, api.BadRequest("around needs an ascending order of names")
+		return nil, api.BadRequest(`the parameter "around" requires ascending order by name`)
 	}
 	return p, nil
 }

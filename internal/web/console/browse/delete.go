@@ -37,7 +37,8 @@ func (b *deletion) roots() ([]string, error) {
 		}
 		for j, other := range roots {
 			if i != j && strings.HasPrefix(other+"/", root+"/") {
-				return nil, api.BadRequest("paths names %s, which the deletion of %s already takes", other, root)
+				return nil, api.BadRequest(`the parameter "paths" includes %s, `+
+					"which is already covered by deleting %s", other, root)
 			}
 		}
 	}
@@ -62,9 +63,12 @@ func deleteSubtree(r request, b *deletion) error {
 	}
 	defer plan.Close()
 	if p.Summary = ", with " + count(size, "byte"); ephemerals > 0 {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("this takes %s from running clients, which may hold locks with them", count(ephemerals, "ephemeral znode")))
+		p.Warnings = append(p.Warnings, fmt.Sprintf("this deletes %s of running clients, which may lose their locks",
+			count(ephemerals, "ephemeral znode")))
 	}
-	return r.carryOut(p, b.consent, func() error { return r.write(plan, "Delete again to see what is left.") })
+	return r.carryOut(p, b.consent, func() error {
+		return r.write(plan, "Start the deletion again to preview the remaining znodes.")
+	})
 }
 
 // steadily returns the context for a write of many transactions. A closed tab must not leave it half done.

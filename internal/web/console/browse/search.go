@@ -76,7 +76,7 @@ func (r request) searchQuery(root string) (q search.Query, err error) {
 	case pattern == "" || len(pattern) > maxPattern:
 		return q, api.BadRequest("q must have 1 to %d bytes", maxPattern)
 	case !q.Names && !q.Values:
-		return q, api.BadRequest("in must be names, values or both")
+		return q, api.BadRequest(`the parameter "in" must be names, values or both`)
 	case !isRegexp:
 		pattern = regexp.QuoteMeta(pattern)
 	}

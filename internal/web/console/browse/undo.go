@@ -92,7 +92,7 @@ func restoreValue(r request, b *restoring) error {
 		return err
 	}
 	if m.IsLatest() {
-		return api.BadRequest("at must name a past point in time")
+		return api.BadRequest(`the parameter "at" must be a point in time in the past`)
 	}
 	old, err := history.Value(r.Context(), b.Path, m)
 	if err != nil {

@@ -36,7 +36,7 @@ func remove(r request) error {
 	case !recursive:
 		err = r.client.Delete(r.Context(), r.path, version)
 	case version != zk.AnyVersion:
-		err = api.BadRequest("%s a version cannot guard a recursive delete", r.path)
+		err = api.BadRequest("%s cannot be deleted recursively with a version check", r.path)
 	default:
 		err = removeSubtree(r)
 	}

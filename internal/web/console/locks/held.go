@@ -73,7 +73,8 @@ func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder
 	if !ok || slices.ContainsFunc(names, waitsFor) {
 		return time.Time{}, fmt.Errorf("%s: %w", holder, ErrNoHolder)
 	}
-	unknown := fmt.Errorf("%w: the files lack some changes of %s since the holder arrived", past.ErrNotCovered, dir)
+	unknown := fmt.Errorf("%w: the transaction logs are missing some changes to %s since the holder "+
+		"requested the lock", past.ErrNotCovered, dir)
 	q, current := past.Query{Path: dir, Since: past.AtZxid(own.Czxid)}, false
 	for {
 		page, err := history.List(ctx, q, recall.Filter{}, recall.Limits{Changes: 1000, Transactions: 1000})

@@ -37,7 +37,7 @@ func (l *logReader) reportLag(t *tail, since time.Time, cause error) {
 	if old := l.status().since; !old.IsZero() {
 		since = old
 	}
-	l.report(t, since, "history does not reach the present: "+cause.Error())
+	l.report(t, since, "history is missing the latest changes: "+cause.Error())
 }
 
 // overdue reports whether the files have lagged for as long as patience.
@@ -57,7 +57,7 @@ func (s *logStatus) timeout(patience time.Duration) <-chan time.Time {
 func (s *logStatus) whyLeave(t *tail, patience time.Duration) string {
 	switch {
 	case t == nil && s.tail != nil && s.since.IsZero():
-		return "the files have the changes again"
+		return "the transaction logs are up to date again"
 	case t == nil:
 		return ""
 	case s.overdue(patience):
