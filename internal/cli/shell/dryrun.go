@@ -25,7 +25,7 @@ func (s *shell) summary(o object, dry bool, text string) error {
 	if o["dryRun"] = dry; dry {
 		text += " (dry run)"
 		if !s.json {
-			defer s.warn("Nothing was written. The dry run saw %s at %s.", s.login.Servers, s.c.LastZxid())
+			defer s.warn("Nothing was written. The dry run read from %s at zxid %s.", s.login.Servers, s.c.LastZxid())
 		}
 	}
 	return s.answer(o, text)

@@ -26,7 +26,7 @@ func TestAnswerTooLarge(t *testing.T) {
 func TestNoZooKeeperServer(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		for _, tc := range []struct{ greeting, timeout, want string }{
-			{"SSH-2.0-server\r\n", "5s", `no ZooKeeper server responds with "SSH-"`},
+			{"SSH-2.0-server\r\n", "5s", `not a ZooKeeper client port, since the response begins with "SSH-"`},
 			{"", "3s", " has not responded"},
 		} {
 			port, err := testnet.Listen(t, "127.0.0.1:0")

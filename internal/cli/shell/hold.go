@@ -147,11 +147,13 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 	status, err := cmd.Run(ctx)
 	switch cause := context.Cause(h.Context()); {
 	case err == guard.ErrEscaped:
-		return statusError{exitFailed, badf("The program has left a daemon behind that cannot be found. It runs on without %s.", a.word(0))}
+		return statusError{exitFailed, badf("The program started a background process that cannot be found or "+
+			"stopped. That process is still running without holding %s.", a.word(0))}
 	case err == guard.ErrExpired && errors.Is(cause, recipes.ErrLost):
 		return statusError{exitLost, badf("Lost %s: another client has deleted the holder's znode. The program was stopped.", a.word(0))}
 	case err == guard.ErrExpired:
-		return statusError{exitLost, badf("Lost %s: the session was not confirmed in time. The program was stopped.", a.word(0))}
+		return statusError{exitLost, badf("Lost %s: the session was not renewed in time and may expire. "+
+			"The program was stopped.", a.word(0))}
 	case err != nil:
 		return notStarted(err)
 	case status != exitOK:

@@ -187,7 +187,9 @@ func (m mishap) check(t *testing.T) {
 func TestLockStopsTheProgramBeforeItsRelease(t *testing.T) {
 	t.Parallel()
 	for _, m := range []mishap{
-		{"guard killed", longLease, stubborn, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.guard, syscall.SIGKILL) }, exitFailed, "guard"},
+		{"guard killed", longLease, stubborn,
+			func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.guard, syscall.SIGKILL) },
+			exitFailed, "supervisor process"},
 		{"terminated", longLease, willing, signalHolder(syscall.SIGTERM), 3, "cleans up"},
 		{"interrupted", longLease, willing, signalHolder(syscall.SIGINT), 3, "cleans up"},
 		{"a child is left", longLease, willing, func(_ *holder, r programRun, _ *zktest.Server) { syscall.Kill(r.pids[0], syscall.SIGKILL) }, 137, ""},
@@ -204,13 +206,13 @@ func TestTimedLockStopsTheProgramInTime(t *testing.T) {
 	defer cases.Wait()
 	for _, m := range []mishap{
 		{"killed", shortLease, stubborn, signalHolder(syscall.SIGKILL), -1, ""},
-		{"paused", shortLease, stubborn, signalHolder(syscall.SIGSTOP), exitLost, "not confirmed in time"},
+		{"paused", shortLease, stubborn, signalHolder(syscall.SIGSTOP), exitLost, "not renewed in time"},
 		{"guard paused without a server", shortLease, stubborn, func(h *holder, r programRun, s *zktest.Server) {
 			syscall.Kill(r.guard, syscall.SIGSTOP)
 			s.Kill()
 			servertest.Await(h.t, "the end of the program", r.gone)
 			s.Restart()
-		}, exitLost, "not confirmed in time"},
+		}, exitLost, "not renewed in time"},
 		{"terminated in vain", "", stubborn, signalHolder(syscall.SIGTERM), 137, ""},
 	} {
 		cases.Go(func() { t.Run(m.name, m.check) })
@@ -284,7 +286,7 @@ func TestElectOutlastsTheServer(t *testing.T) {
 	}
 	h.runs(before + 1)
 	h.cmd.Process.Signal(syscall.SIGTERM)
-	h.exits(3, "not confirmed in time")
+	h.exits(3, "not renewed in time")
 }
 
 // The program has the terminal, and Ctrl-C is its own to handle.

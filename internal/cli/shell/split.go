@@ -120,7 +120,8 @@ func checkEnd(command string) error {
 		return badf("A quote is not closed.")
 	}
 	if strings.Contains(command, "\n") && closesInsideWord(command) {
-		return badf("A quote is not closed: the next quote is on a later line, and does not end a word.")
+		return badf("A quote is not closed: the next quote is on a later line, " +
+			"and is not followed by a space or the end of the line.")
 	}
 	unpaired := strings.ReplaceAll(command, `\\`, "")
 	if strings.HasSuffix(strings.TrimRight(unpaired, blanks), `\`) {

@@ -62,7 +62,7 @@ func TestSubtreeWithEphemeral(t *testing.T) {
 		"cp /a/e /c":                  "cannot be copied",
 		"cp -f /a /a/e":               "would end with its session",
 		"mv /a /c":                    "cannot move /a/e",
-		"import -":                    "Name a file",
+		"import -":                    "Specify a file",
 	} {
 		var out strings.Builder
 		Run(t.Context(), []string{"-server", addr}, strings.NewReader("create -e /a/e\n"+command), &out, &out)

@@ -149,9 +149,11 @@ func (s *shell) stopped(plan *subtree.Copy, done int, err error) error {
 func withRemedy(err error) error {
 	switch lost, _ := errors.AsType[*subtree.CounterError](err); {
 	case lost != nil && lost.Rise > 0:
-		return badf("%v. Use --max-raise %d to keep it, or --no-counters to let numbers repeat, which can lose data.", err, lost.Rise)
+		return badf("%v. Use --max-raise %d to keep the counter, or --no-counters to let sequence numbers repeat, "+
+			"which can lose data.", err, lost.Rise)
 	case lost != nil:
-		return badf("%v. Log in with -auth or addauth to keep it, or use --no-counters to let numbers repeat, which can lose data.", err)
+		return badf("%v. Log in with -auth or addauth to keep the counter, "+
+			"or use --no-counters to let sequence numbers repeat, which can lose data.", err)
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)
 	case errors.As(err, new(*subtree.AnonymousError)):

@@ -35,7 +35,8 @@ func (s *shell) takeValue(ctx context.Context, a *arguments) error {
 		return err
 	}
 	if len(data) > limit {
-		return badf("The value has more than %d bytes. If the servers take more, set JVMFLAGS=-Djute.maxbuffer=BYTES", limit)
+		return badf("The value has more than %d bytes. If the servers allow larger values, "+
+			"set JVMFLAGS=-Djute.maxbuffer=BYTES", limit)
 	}
 	a.words[1] = string(data)
 	return nil
@@ -45,7 +46,7 @@ func (s *shell) takeValue(ctx context.Context, a *arguments) error {
 // process exits.
 func readFile[T any](ctx context.Context, s *shell, name string, read func(io.Reader) (T, error)) (none T, err error) {
 	if name == "-" && s.fromStdin {
-		return none, badf("Standard input has the commands. Name a file.")
+		return none, badf("Standard input is already being read for commands. Specify a file instead.")
 	}
 	var result T
 	open := func(in io.Reader) (err error) {

@@ -62,7 +62,8 @@ func TestValueFromInputOrFile(t *testing.T) {
 			t.Errorf("%s: the znode has %q, want %q", tc.args, got, tc.want)
 		}
 	}
-	if stdout, stderr, _ := lines(t, "set /a -i\nget /a", "-server", addr); stdout != "kept\n" || !strings.Contains(stderr, "Name a file") {
+	if stdout, stderr, _ := lines(t, "set /a -i\nget /a", "-server", addr); stdout != "kept\n" ||
+		!strings.Contains(stderr, "Specify a file") {
 		t.Errorf("among commands: %q, %q", stdout, stderr)
 	}
 }

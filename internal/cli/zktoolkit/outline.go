@@ -46,7 +46,7 @@ func readOutline(path string, keepData bool) (*outline, error) {
 		return nil, cmp.Or(o.memory.Err(), err)
 	}
 	if o.root() == nil {
-		return nil, fmt.Errorf("%s holds no root", path)
+		return nil, fmt.Errorf("%s has no root znode", path)
 	}
 	o.root().addUp()
 	return o, nil
