@@ -55,7 +55,8 @@ func ScriptArgs(args []string) ([]string, error) {
 	case action != "start-foreground":
 		return nil, errors.New("usage: zkServer.sh [--config DIR] {start-foreground|status|version} [FILE]; the container's runtime starts and stops the server")
 	case filepath.Base(file) != "zoo.cfg":
-		return nil, fmt.Errorf("%s: the file must be named zoo.cfg; paddock server runs any file, without the variables", file)
+		return nil, fmt.Errorf(`%s: the file must be named zoo.cfg; "paddock server FILE" accepts any name, `+
+			"but ignores the image's environment variables", file)
 	}
 	os.Setenv("ZOO_CONF_DIR", filepath.Dir(file))
 	return []string{"paddock", "container"}, nil

@@ -47,7 +47,7 @@ func (c *Container) Follow(ctx context.Context, s *server.Server, log *slog.Logg
 	restart := make(chan struct{}, 2) // a place for each sender
 	go func() {
 		if recovery.Serve(ctx, Mailbox(c.setup), s.Config(), s.Health, recovery.DialTCP) {
-			log.Warn("an operator has asked for a recovery, or has taken one back: the server starts again")
+			log.Warn("restarting the server because an operator requested or reverted a recovery")
 			restart <- struct{}{}
 		}
 	}()

@@ -109,8 +109,9 @@ func (s *Setup) checkExisting() error {
 			members[key] = from.value
 		case ok && same(key, value, from.value), !ok && applies(key, from):
 		case ok && closes(key, from.value) && !movedKey.MatchString(key):
-			problems = append(problems, fmt.Errorf("%s and %s give %s different values, and the server might be open with the file's: "+
-				"make them agree, or remove the key from the file", from.variable, file, key))
+			problems = append(problems, fmt.Errorf("%s and %s give %s different values, "+
+				"and the file's value might leave the server unsecured: make them agree, "+
+				"or remove the key from the file", from.variable, file, key))
 		default:
 			lost[from.variable] = append(lost[from.variable], key)
 		}
@@ -121,7 +122,8 @@ func (s *Setup) checkExisting() error {
 		if listFile != file {
 			remedy = "change the members by reconfig"
 		}
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%s has no effect on the members, because %s exists and has others: %s",
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%s has no effect on the members, "+
+			"because %s exists and has a different server list: %s",
 			cmp.Or(s.servers.variable, "ZOO_CFG_EXTRA"), listFile, remedy))
 	}
 	for _, variable := range slices.Sorted(maps.Keys(lost)) {

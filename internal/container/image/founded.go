@@ -76,7 +76,8 @@ func (s *Setup) RecordBootstrap(ctx context.Context, serves func() bool, log *sl
 			return
 		}
 		if pause == firstPause {
-			log.Warn("there is no record yet that this ensemble has served: remove the cause, or set members.found=false", "err", err)
+			log.Warn("cannot record that this ensemble has been bootstrapped; will retry: fix the error, "+
+				"or set members.found=false", "err", err)
 		}
 		if !duration.Sleep(ctx, pause) {
 			return

@@ -14,6 +14,7 @@ func (s *Setup) checkRestore() {
 	case from == "" && at != "":
 		s.refuse("%s needs %s", RestoreAt, RestoreFrom)
 	case from == "-":
-		s.refuse("%s cannot be standard input, since a failed restore is repeated", RestoreFrom)
+		s.refuse("%s cannot be standard input, because a failed restore is retried and must read the backup again",
+			RestoreFrom)
 	}
 }

@@ -63,7 +63,8 @@ func (s *Setup) acceptLoss(cfg *config.Config) error {
 	if err := datadir.GiveUpLogs(s.root+cfg.DataDir, s.root+cfg.DataLogDir); err != nil {
 		return err
 	}
-	s.Warnings = append(s.Warnings, "ZOO_ACCEPT_LOSS: the writes since the last snapshot are given up. Remove the variable, which accepts no further loss")
+	s.Warnings = append(s.Warnings, "ZOO_ACCEPT_LOSS: discarded the writes since the last snapshot. "+
+		"Remove the variable: its value applies only to this loss")
 	return nil
 }
 
@@ -118,8 +119,9 @@ func (s *Setup) Examine(cfg *config.Config) datadir.Container {
 func (s *Setup) AwaitFacts(ctx context.Context, cfg *config.Config, log *slog.Logger) datadir.Facts {
 	facts := s.inspect(cfg)
 	if unfinished := s.findStrays(&facts); len(unfinished) > 0 {
-		log.Warn("the search for ZooKeeper's files has left out parts of volumes that are too large, too slow or closed to this user. "+
-			"If the server's data is there, set ZOO_DATA_DIR", "volumes", unfinished)
+		log.Warn("the search for existing ZooKeeper data skipped parts of volumes that are too large, "+
+			"too slow or unreadable by this user. If the server's data is there, set ZOO_DATA_DIR",
+			"volumes", unfinished)
 	}
 	hasRecord := facts.Container.Bootstrapped || facts.Container.Served != ""
 	mayBootstrap := cfg.Distributed() && cfg.Ensemble.MayBootstrap && !hasRecord

@@ -84,7 +84,7 @@ func (s *Setup) checkUnknown() {
 		}
 		names := name + " " + meant + " " + key
 		if closing.MatchString(key+"="+value) && closes(key, value) || security.MatchString(names) && !asksNothing(names, value) {
-			s.refuse("%s is not supported, and the server might be open without it: remove it%s", name, hint)
+			s.refuse("%s is not supported, which might leave the server unsecured: remove it%s", name, hint)
 		} else {
 			s.Warnings = append(s.Warnings, name+" is not a known variable and has no effect"+hint)
 		}
@@ -146,7 +146,8 @@ func (s *Setup) checkKeys(cfg *config.Config) error {
 				s.Warnings = append(s.Warnings, all[name].variable+" has no effect"+config.HintClientAuth)
 			}
 		default:
-			problems = append(problems, fmt.Errorf("%s has no effect as it is written, and the server might be open without it: remove it; %s",
+			problems = append(problems, fmt.Errorf("%s has no effect as it is written, "+
+				"which might leave the server unsecured: remove it; %s",
 				all[name].variable, advice(key, "ZOO_CFG_EXTRA or zoo.cfg")))
 		}
 	}

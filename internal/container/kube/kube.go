@@ -75,7 +75,7 @@ func New(dir string, env func(string) string) *Client {
 func (c *Client) Do(ctx context.Context, method string, r Resource, name string, body, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
-	err := fmt.Errorf("%w: it has asked for a pause", ErrNoAnswer)
+	err := fmt.Errorf("%w: it is throttling requests (Retry-After)", ErrNoAnswer)
 	var pause time.Duration
 	for duration.Sleep(ctx, max(pause, c.askedPause())) {
 		err = c.attempt(ctx, method, r, name, body, answer)

@@ -91,7 +91,7 @@ func (c *Controller) moveMembers(ctx context.Context, set *statefulSet, health e
 	ids := slices.Concat(keep, missing, list.Observers())
 	before, after, err := c.Server.KeepMembers(ctx, ensemble.Keep{IDs: ids, RemoveOnly: len(surplus) > 0})
 	if err == nil && before.Roles() != after.Roles() {
-		c.Log.Info("the members follow the StatefulSet", "from", before.Roles(), "to", after.Roles())
+		c.Log.Info("updated the membership to match the StatefulSet", "from", before.Roles(), "to", after.Roles())
 	}
 	return err
 }
@@ -132,7 +132,7 @@ func (c *Controller) AwaitShrink() {
 	if len(surplus) == 0 {
 		return
 	}
-	c.Log.Info("the stop waits until the leader has removed the voters whose pods go", "voters", surplus)
+	c.Log.Info("delaying shutdown until the leader removes the scaled-down voters", "voters", surplus)
 	for duration.Sleep(ctx, 100*time.Millisecond) {
 		// Only a leader that stays shows that the remaining voters know of the removal.
 		health := c.Server.Health()
@@ -140,5 +140,5 @@ func (c *Controller) AwaitShrink() {
 			return
 		}
 	}
-	c.Log.Warn("the server stops without having seen that removal", "voters", surplus)
+	c.Log.Warn("shutting down before the removal of the scaled-down voters was confirmed", "voters", surplus)
 }

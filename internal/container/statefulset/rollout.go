@@ -43,7 +43,8 @@ func (c *Controller) replaceFailedPods(ctx context.Context, set *statefulSet) er
 		if err := c.API.Do(ctx, http.MethodDelete, kube.Pods, p.Metadata.Name, onlyThisPod, nil); err != nil {
 			return fmt.Errorf(`run "kubectl delete pod %s": %w`, p.Metadata.Name, err)
 		}
-		c.Log.Warn("deleted a pod that fails with an outdated template, since no server is ready without it", "pod", p.Metadata.Name)
+		c.Log.Warn("deleted a pod that was failing with an outdated template, "+
+			"to unblock a rollout in which no server is ready", "pod", p.Metadata.Name)
 	}
 	if len(kept) > 0 {
 		return fmt.Errorf(`no server is ready. If the new template repairs that, run "kubectl delete pod %s"`, strings.Join(kept, " "))

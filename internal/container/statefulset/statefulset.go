@@ -95,14 +95,15 @@ func (c *Controller) step(ctx context.Context) (subject string, err error) {
 	case set == nil:
 		return "the StatefulSet cannot be read, so do not shrink it", err
 	case health.Serving:
-		return "the members cannot follow the StatefulSet yet", c.moveMembers(ctx, set, health)
+		return "cannot update the membership to match the StatefulSet yet", c.moveMembers(ctx, set, health)
 	case leaderless < stalledAfter:
 		return "", nil
 	}
 	err = c.replaceFailedPods(ctx, set)
 	if surplus := set.surplus(health.Membership); len(surplus) > 0 {
-		return noLeader, fmt.Errorf("the pods of the voters %v have gone before their votes. If the others are no quorum, "+
-			"set the earlier size again, and shrink when the servers are ready", surplus)
+		return noLeader, fmt.Errorf("the pods of the voters %v were deleted before they were removed from the "+
+			"ensemble. If the others cannot form a quorum, scale back to the previous size, "+
+			"and scale down once the servers are ready", surplus)
 	}
 	return "the rollout stalls", err
 }

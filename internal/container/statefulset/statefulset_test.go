@@ -295,7 +295,8 @@ func TestFailedPodsAreReplaced(t *testing.T) {
 		"OnDelete":                {zero: never, one: never, from: `"RollingUpdate"`, to: `"OnDelete"`},
 		"a partition":             {zero: never, one: never, from: `"partition": 0`, to: `"partition": 1`, deleted: "zk-1"},
 		"ordinals from 1":         {zero: never, one: never, from: `"replicas": 3`, to: `"replicas": 2, "ordinals": {"start": 1}`, deleted: "zk-1"},
-		"pods that went too soon": {zero: earlier, one: earlier, from: "server.3=zk-2.peers:2888:3888;2181", advice: "set the earlier size again"},
+		"pods that went too soon": {zero: earlier, one: earlier, from: "server.3=zk-2.peers:2888:3888;2181",
+			advice: "scale back to the previous size"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

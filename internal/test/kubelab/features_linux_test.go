@@ -111,7 +111,8 @@ func TestEverythingOn(t *testing.T) {
 	for _, want := range []string{"sslQuorum=true", "quorum.auth.serverRequireSasl=true", "snapCount=5000", "dataLogDir=/log", "superUser=CN=a b"} {
 		must(t, unless(strings.Contains(settings, want), "the settings lack %s:\n%s", want, settings))
 	}
-	if log := tail(r.servers()[0].logFile(), 1000); strings.Contains(log, "open to other users") || strings.Contains(log, "there is no record") {
+	if log := tail(r.servers()[0].logFile(), 1000); strings.Contains(log, "open to other users") ||
+		strings.Contains(log, "cannot record that") {
 		t.Errorf("the server warns of what the chart has set up:\n%s", log)
 	}
 	if first := r.acknowledged.all()[0]; !strings.Contains(r.console("/znodes/v1/"+first), first) {

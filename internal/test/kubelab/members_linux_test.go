@@ -63,7 +63,7 @@ func TestShrinkWithoutTheLastServer(t *testing.T) {
 	r.awaitField("{.status.replicas}", 1)
 	await(t, "the last pod to give advice", func() error {
 		log := tail(work+"/"+r.namespace+"."+r.name+"-0.log", 100)
-		return unless(strings.Contains(log, "set the earlier size again"), "it has not")
+		return unless(strings.Contains(log, "scale back to the previous size"), "it has not")
 	})
 	r.do(upgrade(chart, "replicaCount=3")...)
 	r.settles("the earlier size", 3, 0)
