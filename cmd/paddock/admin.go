@@ -169,7 +169,7 @@ func listSettings(ctx context.Context, c *controlFlags, keys []string) error {
 			if at := slices.IndexFunc(all[i].Settings, func(s config.Setting) bool { return s.Key == key }); at >= 0 {
 				named = append(named, all[i].Settings[at])
 			} else {
-				err = errors.Join(err, fmt.Errorf("%s: no setting %q is in force", all[i].Server, key))
+				err = errors.Join(err, fmt.Errorf("%s: setting %q is unknown or not set", all[i].Server, key))
 			}
 		}
 		if len(keys) > 0 {
@@ -213,7 +213,7 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 		case values[key] != nil:
 			c.warnOfRule(name, *values[key], done)
 		case err == nil && !hasSetting(done, key): // a misspelt name would leave the rule in force
-			err = fmt.Errorf("no named server has the setting %s", key)
+			err = fmt.Errorf("none of the specified servers has the setting %s", key)
 		}
 	}
 	warnOfOthers(c.Others(ctx, done, keys))
@@ -253,7 +253,7 @@ func (c *controlFlags) warnOfRule(name, text string, servers []control.Settings)
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A limit names the root of a subtree, "+
 			"with the clients' chroot.\n", key, rule.Who.ID)
 	default:
-		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: no client of the named servers is %s:%s.\n",
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: no client of the specified servers matches %s:%s.\n",
 			key, rule.Who.Scheme, rule.Who.ID)
 	}
 	if rule.Connections != limit.Unlimited {

@@ -78,7 +78,7 @@ func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) err
 		}
 		return c.out.Members(members)
 	case keep.Once && ctx.Err() == nil:
-		printWarning(fmt.Sprintf("no voter has to go, so the command does not wait for a leader: %v", err))
+		printWarning(fmt.Sprintf("no voter needs to be removed, so not waiting for a leader: %v", err))
 		return nil
 	}
 	return err
@@ -86,7 +86,7 @@ func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) err
 
 func parseIDs(list string) (ids []int64, err error) {
 	if json.Unmarshal([]byte("["+list+"]"), &ids) != nil || len(ids) == 0 {
-		return nil, &exitError{2, fmt.Errorf("%q is no list of ids, such as 1,2,3", list)}
+		return nil, &exitError{2, fmt.Errorf("%q is not a list of server IDs, such as 1,2,3", list)}
 	}
 	return ids, nil
 }

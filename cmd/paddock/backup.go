@@ -137,7 +137,7 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 	case len(args) != 1 || args[0] == "":
 		return errors.New("usage: " + cmd.UseLine())
 	case args[0] != "-" && b.after != nil:
-		return errors.New("--after is for archives: a backup in a directory continues by itself")
+		return errors.New("--after is for archives only: a backup to a directory is incremental automatically")
 	case args[0] == "-" && terminal.Is(os.Stdout):
 		return errors.New("standard output is a terminal: redirect the archive")
 	}

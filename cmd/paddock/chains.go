@@ -120,7 +120,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 			if last := schedule.Status().LastSuccess; !last.IsZero() {
 				age = time.Since(last).Round(time.Second).String()
 			}
-			log.Error("a run has failed, and will be repeated", "err", userdir.Explain(err), "last_success_age", age)
+			log.Error("backup failed; will retry", "err", userdir.Explain(err), "last_success_age", age)
 		}
 		debug.FreeOSMemory() // the process idles beside the server
 	})

@@ -91,7 +91,7 @@ func testSchedule(t *testing.T, to string) (from string) {
 	s.stop()
 	wantPast(t, to, "get /config/db --at 0x3", 0, "two")
 	empty := startServer(t, paddock("server"))
-	wantPast(t, empty.DataDir, "backup "+to, 1, "*does not continue*")
+	wantPast(t, empty.DataDir, "backup "+to, 1, "*does not match this backup*")
 
 	must(t, os.Remove(from))
 	s = startSchedule(t, from, to, flags...)

@@ -254,7 +254,8 @@ func (o *consoleFlags) chooseLogin() error {
 		return nil
 	case needed:
 		if o.Token = rand.Text(); o.properties != "" {
-			o.Log.Warn("an endpoint without users demands the token: name users in rest.http.auth, or give --no-login")
+			o.Log.Warn("REST endpoints without users require the console's token: add users to rest.http.auth, " +
+				"or use --no-login")
 		}
 	}
 	if exposed && o.TLS == nil {
@@ -275,7 +276,9 @@ func (o *consoleFlags) openLogs(stderr io.Writer) (flush func(), err error) {
 	if info, err := os.Stat(o.writeLog); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("the console reads %s at its start, so it must be a file", o.writeLog)
 	}
-	file, err := logging.NewFile(audit.WriteLogFiles(o.writeLog), func(err error) { o.Log.Warn("cannot write the write log", "err", err) })
+	file, err := logging.NewFile(audit.WriteLogFiles(o.writeLog), func(err error) {
+		o.Log.Warn("cannot write to the --write-log file", "err", err)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +297,7 @@ func (o *consoleFlags) serve(ctx context.Context, stdout io.Writer) error {
 	defer c.Close()
 	port, err := c.Listen(c)
 	if err != nil {
-		return fmt.Errorf("%w (--listen names another address)", err)
+		return fmt.Errorf("%w (use --listen to choose another address)", err)
 	}
 	defer port.Close()
 	o.printLink(stdout, c.Link(port.Addr()))
@@ -313,5 +316,5 @@ func (o *consoleFlags) printLink(stdout io.Writer, link string) {
 	}
 	address, _, _ := strings.Cut(link, "?")
 	fmt.Fprintln(stdout, address)
-	o.Log.Info("History needs the token", "link", link)
+	o.Log.Info("to view history in the console, open this link, which includes the access token", "link", link)
 }

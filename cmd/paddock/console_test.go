@@ -191,14 +191,14 @@ func TestConsoleRefusesToStart(t *testing.T) {
 		"--path-prefix zk":                       "must be like /zk",
 		"--allow-host http://a":                  "without a scheme",
 		"--write-log .":                          "must be a file",
-		"--write-log " + secretFile(t, "a=b"):    "is not a write log",
+		"--write-log " + secretFile(t, "a=b"):    "was not written by --write-log",
 		"--max-sessions 0":                       "must be positive",
 		"--https-cert a.pem":                     "--https-keystore is missing",
 		"--https-keystore none.pem":              "none.pem",
 		"--rest-properties none":                 "none",
 		"--no-login --token-file a":              "only one of",
 		"--token-file " + secretFile(t, "short"): "at least 16",
-		"--listen " + s.Addr():                   "--listen names another address",
+		"--listen " + s.Addr():                   "use --listen to choose another address",
 	} {
 		cmd := paddock(strings.Fields("console --listen 127.0.0.1:0 --server " + s.Addr() + " " + flags)...)
 		var out testutil.Log

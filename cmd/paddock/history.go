@@ -60,9 +60,9 @@ func (opt *pastFlags) history(ctx context.Context, files *past.Files, out *outpu
 func (opt *pastFlags) warnIfMissing(ctx context.Context, files *past.Files) {
 	switch z, at, err := files.Znode(ctx, opt.Until, opt.Path); {
 	case err != nil: // logs without a snapshot still have a history
-		files.Warnf("no selected change names %s, and the files do not tell whether it exists", opt.Path)
+		files.Warnf("no matching changes to %s, and cannot determine from the data files whether it exists", opt.Path)
 	case z == nil:
-		files.Warnf("%s does not exist at %s, and no selected change names it", opt.Path, at)
+		files.Warnf("%s does not exist at %s, and no matching changes to it were found", opt.Path, at)
 	}
 }
 

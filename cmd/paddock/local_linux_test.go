@@ -285,7 +285,8 @@ func TestConsoleGetsOnlyTheLocalServersFiles(t *testing.T) {
 		for _, flag := range []string{"--no-login", "--server localhost:2181"} {
 			console.Kill()
 			console, _ = startLogged(t, h.command("console "+flag), "http://127.0.0.1:9998")
-			if body := want("GET", history, "", http.StatusNotImplemented); !strings.Contains(body, "has no files") {
+			body := want("GET", history, "", http.StatusNotImplemented)
+			if !strings.Contains(body, "has no snapshots") {
 				t.Errorf("%s: %s", flag, body)
 			}
 		}

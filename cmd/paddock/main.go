@@ -66,7 +66,7 @@ func main() {
 	cmd.SetErr(stderr)
 	cmd.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		if begun = dashHint(c, os.Args[1:]) == ""; !begun { // pflag has read -output=x as -o utput=x
-			return errors.New("a long flag has one dash")
+			return errors.New("a long flag was given with a single dash")
 		}
 		if usesServersLinks(c) {
 			userdir.TrustRootsLinks()

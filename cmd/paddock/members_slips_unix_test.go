@@ -234,7 +234,7 @@ func TestProposedVoterStartsAfterItsListHasLostIt(t *testing.T) {
 	p.start(1, 2)
 	p.serve(1, 2)
 	p.have(1, 1)
-	if !strings.Contains(p.log(2), "uses its former line") {
+	if !strings.Contains(p.log(2), "is using its previous line") {
 		t.Error("server 2 does not say that its list lacks it")
 	}
 }

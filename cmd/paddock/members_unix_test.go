@@ -298,8 +298,8 @@ func TestKeepMembersWaits(t *testing.T) {
 	p.keep("removed [3]; voters [1 2]", "1,2", "--wait")
 	p.kill(3)
 	p.have(2, 1, 2)
-	p.keep("its server list names them\nremoved []; voters [1 2]", "1,2,3")
-	p.cannotKeep("the servers [3] are not members", "1,2,3", "--wait")
+	p.keep("in the leader's server list\nremoved []; voters [1 2]", "1,2,3")
+	p.cannotKeep("servers [3] have not joined", "1,2,3", "--wait")
 	p.start(3)
 	p.have(2, 3)
 	p.keep("removed []; voters [1 2],", "1,2,3", "--voters=1,2,3,4")
@@ -317,13 +317,13 @@ func TestKeepMembersWithoutLeader(t *testing.T) {
 		text       string
 	}{
 		{"", "", 1, "127.0.0.1:"},
-		{"", "--voters=1,2 --timeout=1h", 0, "no voter has to go"},
-		{"PADDOCK_KEEP_VOTERS=1,2,3", "", 0, "no voter has to go"},
+		{"", "--voters=1,2 --timeout=1h", 0, "no voter needs to be removed"},
+		{"PADDOCK_KEEP_VOTERS=1,2,3", "", 0, "no voter needs to be removed"},
 		{"PADDOCK_KEEP_VOTERS=1,2,3,4", "", 1, "127.0.0.1:"},
 		{"PADDOCK_KEEP_VOTERS=1", "--voters=4", 1, "127.0.0.1:"},
 		{"PADDOCK_KEEP_WAIT=true", "--voters=1", 1, "127.0.0.1:"},
 		{"PADDOCK_KEEP_WAIT=soon", "", 2, "PADDOCK_KEEP_WAIT"},
-		{"", "--voters=all", 2, "no list of ids"},
+		{"", "--voters=all", 2, "not a list of server IDs"},
 	} {
 		cmd := paddock(append([]string{"admin", "keep-members", "1,2,3", admin, "--timeout=1ms"}, strings.Fields(c.flags)...)...)
 		cmd.Env = append(cmd.Environ(), strings.Fields(c.env)...)
@@ -412,7 +412,7 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.kill(2)
 	p.hasty = false // server 2 listens for long enough, also on a busy machine
 	p.start(2)
-	p.recover(2, "neither --gone nor --from", "--take-back", "--gone=1")
+	p.recover(2, "cannot be combined with --gone or --from", "--take-back", "--gone=1")
 	p.recover(2, "This was a dry run", "--take-back", "--dry-run")
 	p.recover(2, "server 1 of the recovered ensemble is still running", "--take-back")
 	p.lose(1)

@@ -57,7 +57,7 @@ func TestDefaultSourceMustBeTheServers(t *testing.T) {
 func TestNamedSourceOfAnotherServerGetsAWarning(t *testing.T) {
 	t.Parallel()
 	first, second := twoServers(t)
-	const warning = "paddock: warning: * has the files of another ensemble than that at *"
+	const warning = "paddock: warning: * has the files of another ensemble, not the one at *"
 	server := " --server " + second.Addr()
 	wantPast(t, first.DataDir, "backup "+t.TempDir()+server, 0, warning, "backup=full first=0x0 last=0x6 *")
 	wantPast(t, first.DataDir, "restore --path /config --at 0x2"+server, 0, warning, "1 created, *")

@@ -48,7 +48,7 @@ its own data. The command fails if a recovered server fences it off again.`,
 			var restore func(dataDir string) error
 			switch f := cmd.Flags(); {
 			case request.TakeBack && (f.Changed("gone") || f.Changed("from")):
-				return &exitError{2, errors.New("--take-back goes with neither --gone nor --from")}
+				return &exitError{2, errors.New("--take-back cannot be combined with --gone or --from")}
 			case f.Changed("from"):
 				restore = func(dataDir string) error {
 					r := restoreFlags{from: &from, at: at, to: dataDir, expireSessions: true}
@@ -62,7 +62,7 @@ its own data. The command fails if a recovered server fences it off again.`,
 			if err != nil {
 				return err
 			}
-			tell := func(why string) { printWarning("the recovery waits: " + why) }
+			tell := func(why string) { printWarning("the recovery is waiting: " + why) }
 			result, err := recovery.Ask(cmd.Context(), container.Mailbox(setup), request, restore, timeout, tell)
 			if err != nil {
 				return err

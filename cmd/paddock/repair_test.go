@@ -102,9 +102,9 @@ func TestRefusalsOfChopAndRepair(t *testing.T) {
 	runTool(t, "snapshot chop", "at=0x61", dir).want("zxid", "", "no such transaction")
 	runTool(t, "snapshot chop", "", dir).want("zxid", "", "--at")
 	runTool(t, "snapshot chop", "at=0x21", recorded+"fuzzy-end-state/data").want("zxid", "", "later transactions")
-	runTool(t, "snapshot repair", "", dir+"snapshot.d").want("zxid", "", "snapshots and logs")
-	runTool(t, "snapshot repair", "", recorded+"snapshot-gz/data").want("zxid", "", "snapshots and logs")
-	runTool(t, "snapshot print", "at=1h", dir+"snapshot.d").want("path", "", "name the directory")
+	runTool(t, "snapshot repair", "", dir+"snapshot.d").want("zxid", "", "snapshots and transaction logs")
+	runTool(t, "snapshot repair", "", recorded+"snapshot-gz/data").want("zxid", "", "snapshots and transaction logs")
+	runTool(t, "snapshot print", "at=1h", dir+"snapshot.d").want("path", "", "specify the directory")
 	for command, flags := range map[string]string{"log chop": "at=0x2", "log repair": "", "snapshot chop": "at=0x2"} {
 		runTool(t, command, flags, "--output", dir+"log.1", dir+"log.1").want("file", "", "exists already")
 	}

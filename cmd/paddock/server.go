@@ -101,7 +101,8 @@ func (f serverFlags) source(args []string) (config.Source, error) {
 		return src, errors.New("--set: want key=value")
 	}
 	if slices.Contains(args, "") { // probably an unset shell variable
-		return src, errors.New(`"" is not a configuration file: paddock server zoo.cfg runs a server until it gets SIGTERM`)
+		return src, errors.New(`"" is not a configuration file: the argument is empty, ` +
+			"so check for an unset shell variable")
 	}
 	switch len(args) {
 	case 0:

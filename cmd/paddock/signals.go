@@ -30,7 +30,7 @@ func serverSignals(ctx context.Context, log *slog.Logger, stderr io.Writer) cont
 				stop(errors.New("hangup signal received")) // in the words of signal.NotifyContext
 				continue
 			}
-			log.Info("the stacks of all goroutines, as SIGQUIT asks for them", "goroutines", runtime.NumGoroutine())
+			log.Info("received SIGQUIT; dumping the stacks of all goroutines", "goroutines", runtime.NumGoroutine())
 			pprof.Lookup("goroutine").WriteTo(stderr, 2) // as a panic prints them, up to 64 MiB
 		}
 	}()

@@ -33,7 +33,7 @@ func TestQuitAndHangup(t *testing.T) {
 	for i := range 2 {
 		s.Process().Signal(syscall.SIGQUIT)
 		servertest.Await(t, "the stacks", func() bool {
-			return len(s.Log.Lines(`msg="the stacks of all goroutines`)) > i && len(s.Log.Lines(".runServer(")) > i
+			return len(s.Log.Lines(`msg="received SIGQUIT; dumping`)) > i && len(s.Log.Lines(".runServer(")) > i
 		})
 	}
 	s.Process().Signal(syscall.SIGHUP)

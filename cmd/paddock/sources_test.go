@@ -42,7 +42,8 @@ func TestBackupFindsTheServerByItsDirectory(t *testing.T) {
 	// The port of a stopped server may be another's.
 	must(t, s.Stop())
 	wantPast(t, s.DataDir, "backup "+dir, 0, "backup=incremental first=0x3 last=0x3 *")
-	wantPast(t, s.ConfigFile(), "backup "+dir, 0, "*warning: the server has not said how far*", "backup=incremental *")
+	wantPast(t, s.ConfigFile(), "backup "+dir, 0, "*warning: cannot get the server's last zxid*",
+		"backup=incremental *")
 }
 
 func TestCommandsOnACutBackup(t *testing.T) {

@@ -82,7 +82,7 @@ func TestReviewWithoutATerminal(t *testing.T) {
 	}{
 		"no flag":          {undoApp, "n\n", 0, "data job live", "session=OPERATOR deleted=1"},
 		"a list":           {undoApp + " --session 0x1,OPERATOR", "", 0, "data live", "after the recovery:\n  session=APP ephemeral=1"},
-		"a bad list":       {undoApp + " --session OPERATOR,", "", 2, "live", "no session id"},
+		"a bad list":       {undoApp + " --session OPERATOR,", "", 2, "live", "not a session ID"},
 		"only ephemerals":  {"undo /app/lock --since 1h", "", 1, "live", "may need a restart"},
 		"one chosen":       {undoApp + " -i", "OPERATOR\ny\n", 0, "data live", "1 created"},
 		"two chosen":       {undoApp + " -i", "OPERATOR, APP\r\nYES", 0, "data job live", "2 created"},

@@ -70,7 +70,7 @@ func endRule(d *drill, heading string) {
 	d.startBilling()
 	d.follow("Throttle a client that overloads the cluster")
 	d.follow(heading)
-	d.do("zk3$ paddock admin settings limit.billing\n…no setting…\n$ echo $?\n1")
+	d.do("zk3$ paddock admin settings limit.billing\n…is unknown or not set…\n$ echo $?\n1")
 }
 
 func logSlowRequests(d *drill, heading string) {

@@ -152,7 +152,7 @@ func (s *shell) output() string {
 	return noise.ReplaceAllString(loggedLink.ReplaceAllString(string(b), "$1$2"), "")
 }
 
-const linkInLog = `time=\S+ level=INFO msg="History needs the token" link="(\S+)"`
+const linkInLog = `time=\S+ level=INFO msg="to view history in the console, [^"]*" link="(\S+)"`
 
 // loggedLink is the console's link without a terminal. The pages show it as a terminal does, in one line.
 // Docker copies the two outputs of a container separately, so either line can come first.
