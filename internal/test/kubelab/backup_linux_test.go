@@ -24,7 +24,8 @@ func (r *release) scrapeAnnotated() (string, error) {
 			continue
 		}
 		scheme := cmp.Or(note("scheme"), "http")
-		for _, p := range lab.find(r.namespace, func(p *pod) bool { return selects(s.Spec.Selector, p.Metadata.Labels) }) {
+		pods := lab.find(r.namespace, func(p *pod) bool { return selects(s.Spec.Selector, p.Metadata.Labels) })
+		for _, p := range pods {
 			body, err := get(fmt.Sprintf("%s://%s:%s%s", scheme, p.address, note("port"), note("path")), "")
 			if err != nil {
 				return "", err
@@ -46,7 +47,8 @@ func TestUpgradeRecentChart(t *testing.T) {
 
 func upgradeRecentChart(r *release, flag string) {
 	t := r.t
-	must(t, api("POST", core(r.namespace, "persistentvolumeclaims", ""), json.RawMessage(`{"metadata": {"name": "backups"},
+	must(t, api("POST", core(r.namespace, "persistentvolumeclaims", ""), json.RawMessage(`{
+		"metadata": {"name": "backups"},
 		"spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}}`), nil))
 	r.do("kubectl", "create", "secret", "generic", "zone", "--from-literal=TZ=Asia/Shanghai")
 	r.sasl = zk.DigestMD5("app", "secret")
@@ -65,7 +67,8 @@ func upgradeRecentChart(r *release, flag string) {
 	check := regexp.MustCompile(`-c backup -- (.*)`).FindStringSubmatch(notes)
 	must(t, unless(check != nil, "the notes do not say how to check the backups:\n%s", notes))
 	series, err := r.servers()[0].containers[1].command(strings.Fields(check[1])...).CombinedOutput()
-	must(t, unless(err == nil && strings.Count(string(series), "last_run=") == 1, "want one series: %v\n%s", err, series))
+	must(t, unless(err == nil && strings.Count(string(series), "last_run=") == 1,
+		"want one series: %v\n%s", err, series))
 	await(t, "metrics of three backups", func() error {
 		text, err := r.scrapeAnnotated()
 		backups := strings.Count(text, "\npaddock_backup_last_success_age_seconds ")
