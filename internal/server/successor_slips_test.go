@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -189,6 +190,26 @@ func TestRecoveryWithNewServersServesTheSurvivorsData(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestEmptyServerWithoutAVoteSaysHowToJoinARecovery(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		c.kill(1, 2, 3, 4, 5)
+		c.wipe(5)
+		file := c.Server(5).ConfigFile()
+		text, err := os.ReadFile(file)
+		c.must(err)
+		c.must(os.WriteFile(file, append(text, "db.autocreate=false\n"...), 0o600))
+		c.goOn(4)
+		c.wantNoLeader(survivors...)
+		c.gives(5, "keep the survivors running, create the file initialize and restart it")
+
+		c.Kill(5)
+		c.must(os.WriteFile(filepath.Join(c.data(5), "initialize"), nil, 0o600))
+		c.Start(5)
+		c.has(5, "/before")
+	})
 }
 
 func TestRepeatedRecoveryWarnsOfARehearsal(t *testing.T) {

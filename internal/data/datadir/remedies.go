@@ -142,8 +142,10 @@ func (f Facts) emptyNotAllowed() Decision {
 
 func (f Facts) awaitsLeader() Decision {
 	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has synced from a leader",
-		Remedy: "If all servers are empty, restore a backup. To start with an empty tree, start them once with db.autocreate=true, or create this file on each and restart them",
-		File:   InitializePath(f.Logs.Dir)}
+		Remedy: "If a recovery needs its vote, keep the survivors running, create the file initialize and restart it. " +
+			"If all servers are empty, restore a backup. To start with an empty tree, " +
+			"start them once with db.autocreate=true, or create this file on each and restart them",
+		File: InitializePath(f.Logs.Dir)}
 }
 
 // awaitsData has the words for the doctor. The running server tells what it has heard from the other members.
