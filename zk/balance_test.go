@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -76,7 +77,7 @@ func TestSetServers(t *testing.T) {
 }
 
 func TestClientFollowsSRV(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		answers := []string{"", "one:1", "", "two:2", "three:3"} // "" is a failure
 		f := newFake(t)
 		c, fc := f.open("dns-srv://zk.test", func(o *options) {

@@ -10,9 +10,9 @@ import (
 	"net"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -174,7 +174,7 @@ func wantStrings(t *testing.T, what string, got []string, want ...string) {
 // bubble runs a subtest on virtual time, with a client of the fake server "one".
 func bubble(t *testing.T, name string, test func(*testing.T, *fake, *Client, *fakeConn)) {
 	t.Run(name, func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			defer c.Detach()

@@ -11,11 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
 func TestHooks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		type span struct{}
 		seen := make(chan string, 10)
 		want := func(lines ...string) {
@@ -64,7 +65,7 @@ func TestHooks(t *testing.T) {
 }
 
 func TestLogger(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		var log strings.Builder
 		f := newFake(t)
 		c, _ := f.open("one", WithLogger(slog.New(slog.NewTextHandler(&log, nil))))

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -33,7 +34,7 @@ func TestBacklogOutlastsTheClient(t *testing.T) {
 		var got []Event
 		for ev := range backlog(t, c, fc).Events() {
 			got = append(got, ev)
-			time.Sleep(24 * time.Hour)
+			testutil.SkipTime(t, 24*time.Hour)
 		}
 		if len(got) != events+2 || got[len(got)-1].State != Closed {
 			t.Errorf("%d events, want %d that end with Closed: %v", len(got), events+2, got)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -58,7 +59,7 @@ func (f *fake) openSASL(m Mechanism) (*Client, *fakeConn) {
 }
 
 func TestSASLComesFirstOnEveryConnection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.openSASL(proofMechanism(""))
 		fc.Close()
@@ -87,7 +88,7 @@ func TestSASLComesFirstOnEveryConnection(t *testing.T) {
 }
 
 func TestSessionSurvivesAnErrorOfTheMechanism(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f, calls := newFake(t), 0
 		c, fc := f.openSASL(func(context.Context, string) (Exchange, error) {
 			if calls++; calls == 2 {
@@ -120,7 +121,7 @@ func TestSASLFails(t *testing.T) {
 		{"other xid", func(fc *fakeConn) { fc.reply(fc.request(proto.OpSASL, nil)+1, 0, proto.OK, nil) }, false, "not its reply"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				f := newFake(t)
 				failed := later(func() error {
 					_, err := Connect(t.Context(), "a", WithDialer(f.dial), WithSASL(proofMechanism("last")), WithConnectRounds(1))

@@ -5,10 +5,10 @@ package zk_test
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -16,7 +16,7 @@ import (
 // The follower goes on answering pings while the leader expires the session. The
 // timeout is two ticks, the shortest for which a lease is safe.
 func TestLeaseOnCutOffFollower(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		ctx := t.Context()
 		e := zktest.Ensemble(t, 3, zktest.WithoutSockets(), zktest.WithSetting("syncLimit", "20"))
 		for held := time.Duration(0); held < 2*time.Second; held += 130 * time.Millisecond {

@@ -13,12 +13,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
 
 func TestHandshake(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one", WithReadOnly())
 		defer c.Detach()
@@ -39,7 +40,7 @@ func TestHandshake(t *testing.T) {
 
 func TestConnectGivesUp(t *testing.T) {
 	refused := errors.New("refused")
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		tries := 0
 		dial := WithDialer(func(context.Context, string) (net.Conn, error) { tries++; return nil, refused })
 		_, err := Connect(t.Context(), "a,b,c", dial, WithConnectRounds(2))
@@ -61,7 +62,7 @@ func TestConnectGivesUp(t *testing.T) {
 
 // The connection breaks with one request answered, one sent and one not sent.
 func TestReconnect(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one,two")
 		defer c.Detach()
@@ -182,7 +183,7 @@ func TestSetWatchesBatches(t *testing.T) {
 
 // An unasked reply may be older than the client's ping, so it does not show that the ping has touched the session.
 func TestUnaskedPingReply(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		c, fc := newFake(t).open("one")
 		defer c.Detach()
 		fc.request(proto.OpPing, nil)
@@ -204,7 +205,7 @@ func TestUnaskedPingReply(t *testing.T) {
 }
 
 func TestTimers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -246,7 +247,7 @@ func TestExpiry(t *testing.T) {
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				f := newFake(t)
 				c, fc := f.open("one")
 				defer c.Detach()
@@ -290,7 +291,7 @@ func TestExpiry(t *testing.T) {
 }
 
 func TestCancel(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -364,7 +365,7 @@ func TestBrokenServers(t *testing.T) {
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				f := newFake(t)
 				c, fc := f.open("one", WithMaxReply(1024))
 				defer c.Detach()
@@ -385,7 +386,7 @@ func TestBrokenServers(t *testing.T) {
 	}
 
 	t.Run("reply cut short", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			defer c.Detach()
@@ -400,7 +401,7 @@ func TestBrokenServers(t *testing.T) {
 }
 
 func TestRepliesAreLimitedByDefault(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		c, fc := newFake(t).open("one")
 		defer c.Detach()
 		call := c.Async(t.Context(), GetOp("/a"))
@@ -414,7 +415,7 @@ func TestRepliesAreLimitedByDefault(t *testing.T) {
 }
 
 func TestAuthRefused(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -435,7 +436,7 @@ func TestAuthRefused(t *testing.T) {
 
 func TestClose(t *testing.T) {
 	t.Run("connected", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			before := later(func() error { return c.Sync(t.Context(), "/") })
@@ -458,7 +459,7 @@ func TestClose(t *testing.T) {
 		})
 	})
 	t.Run("no answer", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			begin := time.Now()
@@ -471,7 +472,7 @@ func TestClose(t *testing.T) {
 		})
 	})
 	t.Run("connection lost meanwhile", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			closed := later(c.Close)
@@ -481,7 +482,7 @@ func TestClose(t *testing.T) {
 		})
 	})
 	t.Run("connection lost before it is sent", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			before := later(func() error { return c.Sync(t.Context(), "/") })
@@ -494,7 +495,7 @@ func TestClose(t *testing.T) {
 		})
 	})
 	t.Run("not connected", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			f := newFake(t)
 			c, fc := f.open("one")
 			fc.Close()
@@ -510,7 +511,7 @@ func TestClose(t *testing.T) {
 // A read-only client moves to a read-write server and opens a new session there,
 // because the ensemble does not know the read-only session.
 func TestReadOnlySeeksReadWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		got := make(chan *Client)
 		go func() {
@@ -554,7 +555,7 @@ func TestReadOnlySeeksReadWrite(t *testing.T) {
 // The client restores watches in batches. If the connection breaks between two
 // batches, no event is lost: the next attempt uses the zxid from before both.
 func TestWatchesSetAgainInPart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()

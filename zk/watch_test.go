@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -83,7 +84,7 @@ func TestEventReach(t *testing.T) {
 // An unread Watcher blocks neither replies nor other Watchers, and loses no
 // events.
 func TestSlowWatcher(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -128,7 +129,7 @@ func TestSlowWatcher(t *testing.T) {
 // Closing a Watcher must keep the server's watch while another AddWatch for it is
 // in flight.
 func TestWatcherCloseDuringAdd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -158,7 +159,7 @@ func TestWatcherCloseDuringAdd(t *testing.T) {
 // An abandoned AddWatch returns no Watcher to close. The client must remove the
 // server's watch, or it would send events until the connection ends.
 func TestAddWatchGivenUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one")
 		defer c.Detach()
@@ -175,7 +176,7 @@ func TestAddWatchGivenUp(t *testing.T) {
 }
 
 func TestChrootEvents(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := newFake(t)
 		c, fc := f.open("one/app")
 		defer c.Detach()

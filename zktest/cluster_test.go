@@ -51,7 +51,7 @@ func replaceLeader(t *testing.T, opts ...zktest.Option) {
 }
 
 func TestPartitionHoldsWritesBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		e := zktest.Ensemble(t, 5, zktest.WithoutSockets())
 		minority := e.Followers()[:2]
 		behind := minority[0].Connect()
@@ -83,7 +83,7 @@ func TestReconfigSurvivesRestarts(t *testing.T) {
 func TestRandomFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(5) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			t.Log("seed", seed)
 			rng := rand.New(rand.NewPCG(seed, 0))
 			e := zktest.Ensemble(t, 3, zktest.WithoutSockets(), zktest.WithSetting("snapCount", "10"))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -137,7 +138,7 @@ func TestAdvanceRemovesZnodes(t *testing.T) {
 }
 
 func TestAdvanceSetsTheTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		s := zktest.Start(t, zktest.WithoutSockets())
 		s.Advance(3 * time.Hour)
 		s.Advance(-time.Hour)
@@ -172,7 +173,7 @@ func TestFillDisk(t *testing.T) {
 }
 
 func TestStopWithFullDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		s := zktest.Start(t, zktest.WithoutSockets())
 		c := s.Connect()
 		s.SlowDisk(time.Hour)
@@ -189,7 +190,7 @@ func TestStopWithFullDisk(t *testing.T) {
 }
 
 func TestSlowDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		s := zktest.Start(t, zktest.WithoutSockets())
 		c, began := s.Connect(), time.Now()
 		s.SlowDisk(time.Second)
@@ -214,7 +215,7 @@ func TestSlowDisk(t *testing.T) {
 }
 
 func TestAdvanceWaitsForAnElection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		e := zktest.Ensemble(t, 3, zktest.WithoutSockets())
 		for name, disturb := range map[string]func(){
 			"follower": func() { e.Followers()[0].Restart() },
@@ -234,7 +235,7 @@ func TestAdvanceWaitsForAnElection(t *testing.T) {
 }
 
 func TestStopDoesNotWaitForASlowDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		s := zktest.Start(t, zktest.WithoutSockets())
 		c, began, answer := s.Connect(), time.Now(), make(chan error)
 		s.SlowDisk(time.Hour)

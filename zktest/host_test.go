@@ -13,10 +13,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/zktest"
 )
 
@@ -110,7 +110,7 @@ func TestStartIsFast(t *testing.T) {
 // On virtual time every start must keep its limit: none may wait for a long timer.
 func TestStartWaitsForNoTimeout(t *testing.T) {
 	for _, row := range slices.Repeat(starts, 10) {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			began := time.Now()
 			if row.start(t, zktest.WithoutSockets()); time.Since(began) > row.limit/2 {
 				t.Errorf("%s waits for %v", row.name, time.Since(began))

@@ -5,16 +5,16 @@ package zktest_test
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
 
 func TestRoute(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		e := zktest.Ensemble(t, 3, zktest.WithoutSockets())
 		route := e.Route()
 		c, other := e.Connect(zk.WithDialer(route.Dial), zk.WithSessionTimeout(30*time.Second)), e.Connect()

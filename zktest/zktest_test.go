@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -23,7 +23,7 @@ var steady = zktest.WithSettings(map[string]string{"quickFailover": "false", "in
 // inBubble runs a test without sockets on virtual time. The bubble also fails the test if a
 // goroutine outlives it.
 func inBubble(t *testing.T, test func(t *testing.T, opts ...zktest.Option)) {
-	synctest.Test(t, func(t *testing.T) { test(t, zktest.WithoutSockets()) })
+	testutil.VirtualTime(t, func(t *testing.T) { test(t, zktest.WithoutSockets()) })
 }
 
 // bothWays runs a test of single servers with sockets, which are the package's default, and in a bubble.
@@ -121,7 +121,7 @@ func TestKilledServerKeepsItsPort(t *testing.T) {
 
 func TestKillWaitsForClients(t *testing.T) {
 	for closes, want := range map[time.Duration]time.Duration{time.Second / 2: time.Second / 2, time.Hour: time.Second} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			s := zktest.Start(t, zktest.WithoutSockets())
 			c, err := s.Dial(t.Context(), s.Addr())
 			must(t, err)

@@ -15,13 +15,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 )
 
 // A box runs programs with the variables of one container.
@@ -157,7 +157,7 @@ func TestNotReadyWithoutAClientPort(t *testing.T) {
 }
 
 func TestAwaitName(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		silent, unknown := &net.DNSError{Err: "i/o timeout", IsTimeout: true}, &net.DNSError{Err: "no such host", IsNotFound: true}
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/test/servertest"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 )
 
@@ -134,7 +134,7 @@ func TestReviewOnATerminal(t *testing.T) {
 }
 
 func TestReviewWaitsTenSeconds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		start := time.Now()
 		must(t, waitForCancel(t.Context()))
 		if waited := time.Since(start); waited != 10*time.Second {

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 )
 
@@ -40,7 +41,7 @@ func runInBubble(t *testing.T, name string, test func(*testing.T)) {
 func runToday(t *testing.T, name string, test func(*testing.T)) {
 	today := time.Now().Truncate(time.Hour)
 	runInBubble(t, name, func(t *testing.T) {
-		testnet.SkipTime(t, time.Until(today))
+		testutil.SkipTime(t, time.Until(today))
 		test(t)
 	})
 }

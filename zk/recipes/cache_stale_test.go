@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"
@@ -122,7 +122,7 @@ func TestCacheWhoseListHasOutgrownAReply(t *testing.T) {
 }
 
 func TestCachesOnAReadOnlyServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		e := zktest.Ensemble(t, 3, zktest.WithoutSockets(), zktest.WithSetting("readonlymode.enabled", "true"))
 		w := &world{t: t, ctx: t.Context(), server: e.Server(1), admin: e.Server(1).Connect()}
 		w.store("/database", "db1")

@@ -9,9 +9,9 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 	"paddock/zk"
 	"paddock/zktest"
@@ -91,7 +91,7 @@ func calm(t *testing.T, scenario func(*world)) { play(t, schedule{}, scenario) }
 
 // play returns the number of messages. The bubble fails if a goroutine is left behind.
 func play(t *testing.T, s schedule, scenario func(*world)) (messages int) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		life, end := context.WithCancel(context.Background())
 		ctx, cancel := context.WithTimeout(life, 10*time.Minute)
 		w := &world{

@@ -8,12 +8,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/observe/usage"
 	"paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/test/testutil"
 	"paddock/internal/test/wordstest"
 )
 
@@ -95,7 +95,7 @@ func TestTopShowsTheServerThatRefuses(t *testing.T) {
 	}
 }
 
-func TestTopOfApache(t *testing.T) { synctest.Test(t, testTopOfApache) }
+func TestTopOfApache(t *testing.T) { testutil.VirtualTime(t, testTopOfApache) }
 
 func testTopOfApache(t *testing.T) {
 	answers := apache(t)
@@ -117,7 +117,7 @@ func testTopOfApache(t *testing.T) {
 }
 
 // The names are those of Apache's 3.9.5 with PrometheusMetricsProvider.
-func TestTopWithPrometheus(t *testing.T) { synctest.Test(t, testTopWithPrometheus) }
+func TestTopWithPrometheus(t *testing.T) { testutil.VirtualTime(t, testTopWithPrometheus) }
 
 func testTopWithPrometheus(t *testing.T) {
 	const mntr = "zk_readlatency_count\t2N\nzk_readlatency_sum\t1N\n" +
@@ -189,7 +189,7 @@ func FuzzTop(f *testing.F) {
 }
 
 func TestTopShowsRules(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		answers := map[string]string{"srvr": paddockSrvr}
 		report := func(rules string) { answers["tops"] = `{"rules":[` + rules + `]}` }
 		p := answering(t, answers)

@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestProgressLine(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		var out strings.Builder
 		width := 80
 		l := &progressLine{w: &out, width: func() int { return width }}

@@ -20,6 +20,7 @@ import (
 	"paddock/internal/security/sasl"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -264,7 +265,7 @@ func TestTLSAndSASLUseTheConfiguredName(t *testing.T) {
 			return config
 		}
 		inBubble(t, certified, func(t *testing.T) {
-			testnet.SkipTime(t, time.Until(today))
+			testutil.SkipTime(t, time.Until(today))
 			services := newRecorder[string]()
 			secure := func(o *LinkOptions) {
 				o.Self = leaderID

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/test/testutil"
 )
 
 func TestSearchOfVolumes(t *testing.T) {
@@ -86,7 +86,7 @@ func TestOwnConfigurationDismissesNoFiles(t *testing.T) {
 }
 
 func TestSearchLeavesADeadMount(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		revived, began := make(chan struct{}), time.Now()
 		defer close(revived)
 		places, unfinished := searchAll([]string{"/dead", "/live"}, func(volume string, found func(datadir.Place)) bool {

@@ -12,8 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // script is an API server. Each reply is a status with an optional Retry-After, or "down". The last one is repeated.
@@ -58,7 +59,7 @@ func TestRequestIsRepeatedUntilItHasAnAnswer(t *testing.T) {
 		"never an answer":   {"429 4", "[0s 4s 8s]", "the API server does not respond: 429: {}"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				client, api := clientOf(t, c.replies)
 				err := client.Do(t.Context(), http.MethodGet, Pods, "zk-0", nil, nil)
 				if fmt.Sprint(err) != c.err || fmt.Sprint(api.asked) != c.asked {
@@ -70,7 +71,7 @@ func TestRequestIsRepeatedUntilItHasAnAnswer(t *testing.T) {
 }
 
 func TestRetryAfterHoldsForTheNextRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		client, api := clientOf(t, "429 25|200")
 		for _, want := range []error{ErrNoAnswer, ErrNoAnswer, nil} {
 			if err := client.Do(t.Context(), http.MethodGet, Pods, "zk-0", nil, nil); !errors.Is(err, want) {

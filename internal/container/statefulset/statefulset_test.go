@@ -20,6 +20,7 @@ import (
 	"paddock/internal/container/kube"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/sys/duration"
+	"paddock/internal/test/testutil"
 )
 
 // cluster plays the API server, the server of the pod zk-2, and its log.
@@ -140,7 +141,7 @@ func TestMembersFollowTheList(t *testing.T) {
 		"members elsewhere":   {serving(3, servers(1, 4)+others), 3, servers(1, 3), "[1 2 3 8] [9]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				k := &cluster{health: c.health, objects: map[string]string{"zk": setOf(1, c.replicas, c.list)}}
 				k.start(t, k)
 				pass(time.Minute)
@@ -153,7 +154,7 @@ func TestMembersFollowTheList(t *testing.T) {
 }
 
 func TestOperatorsChangeStaysUntilTheNextGeneration(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		k := &cluster{health: serving(3, servers(1, 5)), objects: map[string]string{"zk": setOf(1, 5, servers(1, 5))}}
 		k.start(t, k)
 		pass(time.Second)
@@ -185,7 +186,7 @@ func TestStopWaitsForAShrink(t *testing.T) {
 		"no new leader":             {1, 0, serving(3, servers(1, 1)), stopTime},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				k := &cluster{health: serving(3, servers(1, 3)), refuses: true, busyTo: time.Now().Add(c.busy),
 					objects: map[string]string{"zk": setOf(1, c.size, servers(1, c.size))}}
 				defer time.AfterFunc(later, func() { k.change(func() { k.health = c.then }) }).Stop()
@@ -208,7 +209,7 @@ func TestStopDoesNotRepeatANeedlessQuestion(t *testing.T) {
 		"there is only one voter":    {1, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				began := time.Now()
 				k := &cluster{health: serving(1, servers(1, c.voters)), busyTo: began.Add(c.busy)}
 				k.start(t, k).AwaitShrink()
@@ -235,7 +236,7 @@ func TestUnreadableListIsWarnedOfAtTheStart(t *testing.T) {
 		"a single server":  {`"env"`, `"envFrom"`, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				k := &cluster{health: ensemble.Health{Membership: parse(servers(1, c.voters))},
 					objects: map[string]string{"zk": strings.Replace(setOf(1, 3, servers(1, 3)), c.from, c.to, 1)}}
 				k.start(t, k)
@@ -253,7 +254,7 @@ func TestUnreadableListIsWarnedOfAtTheStart(t *testing.T) {
 }
 
 func TestReplacedStatefulSetIsFollowed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		k := &cluster{health: serving(3, servers(1, 5)), objects: map[string]string{"zk": setOf(1, 5, servers(1, 5))}}
 		k.start(t, k)
 		pass(time.Second)
@@ -299,7 +300,7 @@ func TestFailedPodsAreReplaced(t *testing.T) {
 			advice: "scale back to the previous size"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				k := &cluster{health: ensemble.Health{Serving: c.serves, Membership: parse(servers(1, 3))},
 					objects: map[string]string{"zk": strings.Replace(setOf(2, 3, servers(1, 3)), c.from, c.to, 1)}}
 				for i, status := range []string{c.zero, c.one, never} {
@@ -326,7 +327,7 @@ func TestFailedPodsAreReplaced(t *testing.T) {
 }
 
 func TestAdviceWithoutAToken(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		k := &cluster{}
 		k.start(t, nil)
 		pass(3 * adviseAfter)

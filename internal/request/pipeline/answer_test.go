@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"paddock/internal/request/query"
 	"paddock/internal/test/testutil"
@@ -150,7 +149,7 @@ func TestMultiReadLimit(t *testing.T) {
 // TestLargeAnswersWait: a client that asks for much gets it when another has taken
 // what it asked for.
 func TestLargeAnswersWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newRig(t, func(o *Options) { o.OutSum = 600_000 })
 		a, b := r.connect(), r.connect()
 		a.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 500_000), ACL: everyone})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -191,7 +192,7 @@ func deliveries(row *operation, need requirement) []delivery {
 
 // expect sends the request to a new server. A refused request must return no data and have no effect.
 func (d delivery) expect(t *testing.T, request step, granted grants, want proto.Code) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newACLRig(t, d.aclSetup, granted)
 		digest := r.digest
 		code, record := d.result(t, d.send(r.user, request))

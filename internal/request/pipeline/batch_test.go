@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paddock/internal/request/reply"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -71,7 +72,7 @@ func TestBatchAnswerIsSentInParts(t *testing.T) {
 		"a changed znode":  {proto.OpMultiRead, steps{list("/top", proto.ListAll, false, true), get(first, false), get("/new", false)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r, other := batchRig(t)
 				quick, slow := r.connect(), pausedClient(r)
 				quick.discover()
@@ -95,7 +96,7 @@ func TestBatchAnswerIsSentInParts(t *testing.T) {
 
 // The parts of a long answer leave room for the large answers of other clients.
 func TestBatchLeavesRoom(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		const budget = 1 << 20
 		r := newRig(t, func(o *Options) { o.Keeper, o.OutSum = true, budget })
 		slow, s := pausedClient(r), multiRead(get("/", false), 30_000)
@@ -122,7 +123,7 @@ func TestBatchAboveAFrame(t *testing.T) {
 
 // A client that does not read may keep its answer waiting, but not while the old data of writes piles up.
 func TestBatchRetainsLittle(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r, other := batchRig(t)
 		slow, s := pausedClient(r), list("/top", proto.ListAll, true, true)
 		go slow.send(s.op, s.rec)
@@ -143,7 +144,7 @@ func TestBatchRetainsLittle(t *testing.T) {
 // Watches beyond those of the first view miss no change, and their events follow the reply. Both the watch and
 // its event need READ.
 func TestBatchLateWatches(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := keeperRig(t)
 		w, other := r.connect(), r.connect()
 		w.discover()
@@ -194,7 +195,7 @@ func (h *yieldHook) Yield() { h.do() }
 
 // A batch behind a write sees that write, and keeps its place among the replies.
 func TestBatchBehindAWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r, _ := batchRig(t)
 		w := r.connect()
 		w.discover()
@@ -209,7 +210,7 @@ func TestBatchBehindAWrite(t *testing.T) {
 func hasArrived() bool { return true }
 
 func TestReserveFrame(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r, plain := batchRig(t)
 		var clients []*peer
 		var granted atomic.Int32

@@ -206,7 +206,7 @@ func checkReturned(t *testing.T, done chan struct{}) {
 
 func TestDrainWaitsForWritesInFlight(t *testing.T) {
 	for at, role := range []string{"leader", "follower"} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			e := newEnsemble(t, realTime)
 			c := e.servers[at].openSession()
 			early := c.send(parse("create /early"))
@@ -240,7 +240,7 @@ func TestDrainDoesNotWaitForALeader(t *testing.T) {
 // A reader blocks when too many reads wait behind a write. A disconnect frees it.
 func TestDisconnectFreesTheReader(t *testing.T) {
 	const maxQueuedReads = 32
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		c := newEnsemble(t, realTime).servers[1].openSession()
 		c.send(parse("create /a"))
 		done := startBlocked(t, func() {

@@ -5,11 +5,11 @@ package pipeline
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/config/limit"
 	"paddock/internal/security/acl"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -26,7 +26,7 @@ func TestHeldSessionLastsWhileItsHostIsHeard(t *testing.T) {
 	const timeout, dies = 4 * time.Second, 20 * time.Second
 	for name, rate := range map[string]int64{"long waits": 1, "short waits": 1000} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := newRig(t, func(o *Options) {
 					o.Tick, o.MinSessionTimeout, o.MaxSessionTimeout = 100*time.Millisecond, timeout, timeout
 					who := acl.ID{Scheme: limit.Path, ID: "/"}
@@ -51,7 +51,7 @@ func TestHeldSessionLastsWhileItsHostIsHeard(t *testing.T) {
 
 // A learner's report has no time, so each one gives the session a whole timeout.
 func TestSignOfLifeIsReportedOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newRig(t, nil)
 		w := r.connect()
 		w.c.link = dyingLink{w, time.Second}

@@ -26,7 +26,7 @@ func TestDrain(t *testing.T) {
 		{"the log fails", func(r *rig, _ func()) { r.p.Abandon() }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := newRig(t, nil)
 				w := r.connect()
 				for _, p := range []string{"/a", "/b"} {
@@ -154,7 +154,7 @@ func TestTooManyRequests(t *testing.T) {
 		{"longer than its session may wait", func(o *Options) { o.ThrottleMax, o.ThrottleLate = 2, true }, false, 9, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := newRig(t, tc.change)
 				other, w := r.connect(), r.connect()
 				w.c.link = goneLink{w}

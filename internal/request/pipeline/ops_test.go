@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
 	"paddock/internal/observe/usage"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -148,7 +148,7 @@ func checkFields(t *testing.T, op proto.OpCode, row *operation) {
 }
 
 func (e example) play(t *testing.T, op proto.OpCode) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		var log strings.Builder
 		w := newRig(t, func(o *Options) { o.Audit, o.Keeper = audit.New(&log, logging.JSON), true }).connect()
 		if e.keeperForm {

@@ -4,17 +4,17 @@ package pipeline
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/config/limit"
 	"paddock/internal/security/acl"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
 // The server loses its quorum while it holds a request. Another server may then expire the session.
 func TestHeldClientHearsNothingAfterItsLease(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		const timeout = 4 * time.Second
 		r := newRig(t, func(o *Options) {
 			o.MinSessionTimeout, o.MaxSessionTimeout = timeout, timeout

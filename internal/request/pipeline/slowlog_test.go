@@ -69,7 +69,7 @@ func TestSlowRequestLog(t *testing.T) {
 		}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				w, log := slowRig(t)
 				tc.run(w)
 				if n := len(log.Lines("slow request")); n != len(tc.want) || w.p.counts.SlowRequests.Load() != int64(n) || len(log.Lines(secret)) > 0 {
@@ -86,7 +86,7 @@ func TestSlowRequestLog(t *testing.T) {
 }
 
 func TestSlowRequestLogIsBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		w, log := slowRig(t)
 		var flood []step
 		for range slowLinesPerSecond + 15 {

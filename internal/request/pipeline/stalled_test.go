@@ -4,9 +4,9 @@ package pipeline
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -57,7 +57,7 @@ func TestOnlySilentSendersAreDisconnected(t *testing.T) {
 		{"the server has not processed them", 20 * time.Second, false, false, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := smallBudgetRig(t)
 				sender, waiter := r.connectSocket(SocketState{Unread: tc.unread}), r.connectSocket(SocketState{})
 				r.connect().reserveLargeFrame()
@@ -95,7 +95,7 @@ func TestOnlyStalledReadersAreDisconnected(t *testing.T) {
 		{"a dead host", 20 * time.Second, 11 * time.Second, false, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := smallBudgetRig(t)
 				reader := r.connectSocket(SocketState{WindowOpen: tc.windowOpen})
 				reader.silence = tc.silence

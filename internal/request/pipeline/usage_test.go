@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"paddock/internal/observe/usage"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
-func TestUsageIsRecordedOnlyWhileSomebodyLooks(t *testing.T) { synctest.Test(t, lookNowAndThen) }
+func TestUsageIsRecordedOnlyWhileSomebodyLooks(t *testing.T) { testutil.VirtualTime(t, lookNowAndThen) }
 
 func lookNowAndThen(t *testing.T) {
 	r := newRig(t, nil)

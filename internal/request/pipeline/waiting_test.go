@@ -100,7 +100,7 @@ func TestLargeWritesLeaveAGap(t *testing.T) {
 		{"a long multi", long, true, 20 * time.Millisecond, 20 * time.Millisecond},
 		{"a slow disk", value, true, 2 * time.Second, longestGap},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
 			much, little := r.connect(), r.connect()
 			if much.ask(small.op, small.rec); tc.others {

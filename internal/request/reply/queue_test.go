@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"paddock/internal/test/testutil"
 )
 
 func newOuts(n int, sum int64) (*Budget, []Queue) {
@@ -112,7 +114,7 @@ func TestCapacityFollowsSpareMemory(t *testing.T) {
 }
 
 func TestReserveWaitsForAWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		all, outs := newOuts(2, 2*crowded)
 		queue(&outs[0], crowded)
 		queue(&outs[1], crowded)

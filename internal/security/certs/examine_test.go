@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/security/tlsconf"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 func memberSettings(ca *certtest.CA, own *certtest.Cert, hosts ...string) tlsconf.Settings {
@@ -74,7 +75,7 @@ func TestHandshakeWithTheOwnStores(t *testing.T) {
 }
 
 func TestStartAndReloadWarnOfAFailedHandshake(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		ca := certtest.NewCA(t)
 		settings := memberSettings(ca, ca.Issue("own"), "192.0.2.1")
 		settings.Reload, settings.AllowReverseDNSLookup = true, false
@@ -84,7 +85,7 @@ func TestStartAndReloadWarnOfAFailedHandshake(t *testing.T) {
 		synctest.Wait()
 		s.wantLines(t, 1, `not for the host \"192.0.2.1\"`)
 		write(t, settings.KeyStore.Location, text(ca.Issue("own", certtest.Hosts("192.0.2.1"), usedFor(x509.ExtKeyUsageServerAuth)).KeyStore(certtest.PEM)))
-		advance(2 * pollInterval)
+		advance(t, 2 * pollInterval)
 		s.wantLines(t, 1, "lacks clientAuth")
 	})
 }

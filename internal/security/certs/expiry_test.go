@@ -7,11 +7,11 @@ import (
 	"crypto/x509"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/security/tlsconf"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 func endsIn(d time.Duration) certtest.Option { return certtest.Expires(time.Now().Add(d)) }
@@ -32,16 +32,16 @@ func (l *logged) wantTrustEnd(t *testing.T, cert *x509.Certificate) {
 }
 
 func TestTrustedCertificatesAreWatched(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		ca, clients := certtest.NewCA(t), certtest.NewCA(t, subject("CN=clients"), endsIn(30*day+time.Hour))
 		settings := settingsOf(ca, ca.Issue("server"))
 		settings.TrustStore = trustStoreOf(t, ca.Leaf, clients.Leaf)
 		s := open(t, settings)
 		s.wantTrustEnd(t, clients.Leaf)
 		s.wantLines(t, 0, "WARN")
-		advance(2 * day)
+		advance(t, 2 * day)
 		s.wantLines(t, 2, `subject="CN=clients"`)
-		advance(29 * day)
+		advance(t, 29 * day)
 		s.wantLines(t, 1, "a trusted certificate has expired")
 
 		unused := settings

@@ -15,13 +15,14 @@ import (
 	"time"
 
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 const day = 24 * time.Hour
 
 // advance moves the virtual clock of a synctest bubble.
-func advance(d time.Duration) {
-	time.Sleep(d)
+func advance(t *testing.T, d time.Duration) {
+	testutil.SkipTime(t, d)
 	synctest.Wait()
 }
 
@@ -75,7 +76,7 @@ func TestRefusedTicketLeadsToAFullHandshake(t *testing.T) {
 }
 
 func TestReloadFollowsTheFiles(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		ca := certtest.NewCA(t)
 		settings := settingsOf(ca, ca.Issue("first"))
 		fixed := open(t, settings)
@@ -83,20 +84,20 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		s, path := open(t, settings), settings.KeyStore.Location
 		uses := func(s *logged, want string) {
 			t.Helper()
-			advance(2 * pollInterval)
+			advance(t, 2 * pollInterval)
 			if leaf := s.stores.Load().server.own[0].Leaf; leaf.Subject.CommonName != want || !s.NotAfter().Equal(leaf.NotAfter) {
 				t.Fatalf("uses %s until %s, want %s", leaf.Subject, s.NotAfter(), want)
 			}
 		}
 		write(t, path, text(ca.Issue("passing").KeyStore(certtest.PEM)))
-		advance(pollInterval)
+		advance(t, pollInterval)
 		write(t, path, text(ca.Issue("in place").KeyStore(certtest.PEM)))
 		uses(s, "in place")
 		uses(fixed, "first")
 		s.wantLines(t, 1, "reloaded")
 
 		wantError(t, os.Rename(ca.Issue("renamed").KeyStore(certtest.JKS), path), "")
-		advance(10 * pollInterval)
+		advance(t, 10 * pollInterval)
 		uses(s, "in place")
 		s.wantLines(t, 1, "password is wrong")
 		write(t, settings.KeyStore.PasswordPath, certtest.Password)
@@ -105,7 +106,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		soon := func(c *x509.Certificate) { c.NotBefore = time.Now().Add(5 * pollInterval) }
 		write(t, path, text(ca.Issue("early", soon).KeyStore(certtest.PEM)))
 		uses(s, "renamed")
-		advance(5 * pollInterval)
+		advance(t, 5 * pollInterval)
 		uses(s, "early")
 
 		other := certtest.NewCA(t)
@@ -118,17 +119,17 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 }
 
 func TestExpiryIsAWarningEachDay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		const warning = "expires within 30 days"
 		ca := certtest.NewCA(t)
 		settings := settingsOf(ca, ca.Issue("server", certtest.Expires(time.Now().Add(30*day+time.Hour))))
 		s := open(t, settings)
 		s.wantLines(t, 0, warning)
-		advance(2 * day)
+		advance(t, 2 * day)
 		s.wantLines(t, 2, warning)
 		s.wantLines(t, 2, settings.KeyStore.Location)
 		open(t, settings).wantLines(t, 1, warning)
-		advance(29 * day)
+		advance(t, 29 * day)
 		s.wantLines(t, 1, "has expired")
 	})
 }
@@ -150,14 +151,14 @@ func TestNotAfterCountsTheIssuers(t *testing.T) {
 }
 
 func TestTwoFilesAreReloadedAsAPair(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		ca := certtest.NewCA(t)
 		settings, own := settingsOf(ca, ca.Cert), ca.Issue("second")
 		settings.KeyStore, settings.Reload = pairOf(t, ca.Issue("first")), true
 		s, next := open(t, settings), pairOf(t, own)
 		uses := func(want string) {
 			t.Helper()
-			advance(5 * pollInterval)
+			advance(t, 5 * pollInterval)
 			if k := s.stores.Load().server.own[0]; k.Leaf.Subject.CommonName != want || !certifies(k.Leaf, k.PrivateKey.(crypto.Signer)) {
 				t.Fatalf("uses %s, want %s with its key", k.Leaf.Subject, want)
 			}

@@ -17,7 +17,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/crypto/ocsp"
@@ -136,7 +135,7 @@ func TestRevokedIssuerEndsResumption(t *testing.T) {
 
 func TestHandshakesShareARequest(t *testing.T) {
 	for keep, result := range map[time.Duration]error{keepAnswer: nil, keepFailure: errors.New("down")} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			var c cache
 			var requests atomic.Int32
 			ask := func() (serials, error) {
@@ -156,7 +155,7 @@ func TestHandshakesShareARequest(t *testing.T) {
 				if all.Wait(); requests.Load() != want {
 					t.Fatalf("%d requests, want %d", requests.Load(), want)
 				}
-				advance(keep * 2 / 3)
+				advance(t, keep * 2 / 3)
 			}
 		})
 	}

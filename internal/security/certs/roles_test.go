@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/security/tlsconf"
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 func onlyFor(usage x509.ExtKeyUsage) certtest.Option {
@@ -88,7 +88,7 @@ func TestRoleStoresAreExamined(t *testing.T) {
 }
 
 func TestRoleStoresAreReloaded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		next := certtest.NewCA(t)
 		settings := memberWithRoleStores(certtest.NewCA(t), certtest.NewCA(t))
 		settings.Member, settings.Reload = false, true

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/consensus/peernet"
@@ -170,7 +169,7 @@ func await[E zab.Event](t *testing.T, r *driverRig, ok func(E) bool) (found E) {
 // What comes while the loop does what is due is stepped then, not when the peer
 // wakes the next time.
 func TestAnEventDuringATick(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		r.peer.mu.Lock()
 		r.peer.ticking = func() { r.events.put(zab.Barrier{Token: 7}) }
@@ -206,7 +205,7 @@ func (r *driverRig) awaitProposal(t *testing.T, z proto.Zxid) zab.Propose {
 
 // However events meet, each is stepped without a later event or tick to bring it up.
 func TestEveryEventIsStepped(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		r.become(t, leading(1))
 		r.peer.mu.Lock()
@@ -225,7 +224,7 @@ func TestEveryEventIsStepped(t *testing.T) {
 
 // A report that a server is unreachable is stale if its connection is back.
 func TestAServerThatCameBackIsNotLost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		c, err := r.clients.Dial(t.Context(), r.ballots.Addrs()[0].String())
 		if err != nil {
@@ -268,7 +267,7 @@ func (r *driverRig) learner(t *testing.T) net.Conn {
 }
 
 func TestDriverSavesAndTells(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		accepted := int64(4)
 		then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{AcceptedEpoch: &accepted}, {Append: []zab.Entry{entry(1), entry(2)}}}})
@@ -280,7 +279,7 @@ func TestDriverSavesAndTells(t *testing.T) {
 }
 
 func TestDriverStopsForGood(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		broken := errors.New("broken")
 		then[zab.Tick](r.peer, nil, zab.Out{Stop: broken})
@@ -299,7 +298,7 @@ func TestDriverStopsForGood(t *testing.T) {
 }
 
 func TestDriverTellsOfAFailedDial(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		member, _ := r.view.membership().Member(2)
 		r.other.Close()
@@ -312,7 +311,7 @@ func TestDriverTellsOfAFailedDial(t *testing.T) {
 
 // A later dial takes the place of an earlier one, of which nothing is heard.
 func TestDriverForgetsAnEarlierDial(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		member, _ := r.view.membership().Member(2)
 		dead := member
@@ -331,7 +330,7 @@ func TestDriverForgetsAnEarlierDial(t *testing.T) {
 }
 
 func TestDriverAnswersARestoreOfALinkThatIsGone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		then[zab.Tick](r.peer, nil, zab.Out{Restore: &zab.Restore{Link: 77, Zxid: 5}})
 		if got := await[zab.Restored](t, r, nil); got.Err == nil {
@@ -341,7 +340,7 @@ func TestDriverAnswersARestoreOfALinkThatIsGone(t *testing.T) {
 }
 
 func TestDriverCutsAndReloads(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(1), entry(2), entry(3)}}}})
 		then(r.peer, func(s zab.Saved) bool { return s.Ops == 1 },
@@ -365,7 +364,7 @@ func TestDriverCutsAndReloads(t *testing.T) {
 // A snapshot that is due does not take a leader's tree, whole or half, for this server's
 // own: beside this log it would be a history that never was.
 func TestNoSnapshotOfALeadersTree(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		files, said := storageOn(vfs.NewMem()), new(testutil.Log)
 		files.SnapCount = 2
 		r := newDriverRigOn(t, files, slog.New(slog.NewTextHandler(said, nil)))
@@ -392,7 +391,7 @@ func TestNoSnapshotOfALeadersTree(t *testing.T) {
 // Work queued for a leader's tree in the step that discards the tree does not run after
 // the reload.
 func TestDriverCommitsBeforeItReloads(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		then[zab.Tick](r.peer, nil, zab.Out{Disk: []zab.DiskOp{{Append: []zab.Entry{entry(1), entry(2)}}}})
 		await(t, r, func(s zab.Saved) bool { return s.Ops == 1 })
@@ -456,7 +455,7 @@ func TestDriverGoesOnWhileTheClientPortMoves(t *testing.T) {
 
 // A step may be in progress when Close begins. Close waits for the work that it starts.
 func TestCloseWaitsForWhatTheLastStepBegins(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		closed, done := make(chan struct{}), make(chan struct{})
 		r.opt.ClientPort = func(quorum.Member) bool {
@@ -486,7 +485,7 @@ func TestLeaderClosesALinkThatMakesNoSense(t *testing.T) {
 		"uneven touches":   {Type: proto.PacketPing, Data: make([]byte, 13)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				r := newDriverRig(t)
 				r.learner(t)
 				up := await[zab.LinkUp](t, r, nil)
@@ -499,7 +498,7 @@ func TestLeaderClosesALinkThatMakesNoSense(t *testing.T) {
 
 // A tree may take long to be sent: the peer hears that it is being taken.
 func TestDriverTellsThatATreeIsTaken(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		r.learner(t)
 		up := await[zab.LinkUp](t, r, nil)
@@ -510,7 +509,7 @@ func TestDriverTellsThatATreeIsTaken(t *testing.T) {
 
 // A learner's sync becomes a barrier behind what it asked for before.
 func TestLeaderPutsASyncBehindRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		r.learner(t)
 		up := await[zab.LinkUp](t, r, nil)
@@ -550,7 +549,7 @@ func TestLeaderPutsASyncBehindRequests(t *testing.T) {
 
 // Syncs are pending until they are answered or no client waits for them any more.
 func TestPendingSyncs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		r.learner(t)
 		up := await[zab.LinkUp](t, r, nil)

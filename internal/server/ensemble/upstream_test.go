@@ -6,11 +6,11 @@ import (
 	"encoding/binary"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/consensus/peernet"
 	"paddock/internal/consensus/zab"
+	"paddock/internal/test/testutil"
 	"paddock/jute"
 	"paddock/proto"
 )
@@ -18,7 +18,7 @@ import (
 // An observer waits for the answers to all it has asked, in their order, also to what
 // came too late to be done: an Apache server answers none of its clients otherwise.
 func TestWhatAnObserverAsksTooLateIsAnswered(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := newDriverRig(t)
 		member, _ := r.view.membership().Member(2)
 		packets := make(chan []zab.Packet, 4)

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/server/ensemble"
+	"paddock/internal/test/testutil"
 )
 
 func putSnapshot(t *testing.T, dataDir, name string) {
@@ -32,7 +32,7 @@ func wantOnlySnapshot(t *testing.T, f *FirstRestore, name string) {
 }
 
 func TestFirstRestoreForgetsFailedAttempts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		var log strings.Builder
 		f := &FirstRestore{DataDir: t.TempDir(), LogDir: t.TempDir() + "/new", Log: slog.New(slog.NewTextHandler(&log, nil))}
 		putSnapshot(t, f.staging(), "snapshot.1") // of a process that was killed
@@ -54,7 +54,7 @@ func TestFirstRestoreForgetsFailedAttempts(t *testing.T) {
 }
 
 func TestFirstRestoreYieldsToOtherData(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		f := &FirstRestore{DataDir: t.TempDir(), LogDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 		var health ensemble.Health
 		health.LineageStatus.RestoreDue = true

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/config"
@@ -23,6 +22,7 @@ import (
 	"paddock/internal/data/treefile"
 	"paddock/internal/server/ensemble"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 func must(t *testing.T, err error) {
@@ -156,7 +156,7 @@ func TestWithdrawnRequestChangesNothing(t *testing.T) {
 }
 
 func TestRecoveryThroughTheMailbox(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		load, h := container(t)
 		cfg := load()
 		box := datadir.MailboxOf(cfg.DataDir)
@@ -217,7 +217,7 @@ func TestRefusalsOfARunningServer(t *testing.T) {
 		"a voter that is to be gone answers":    {"looking", answers, false, "server 3 is not gone: it responds at 10.0.0.3:3888"},
 		"only its proxy answers":                {"looking", proxyOnly, false, "would continue"},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			load, h := container(t)
 			h.Mode = row.mode
 			cfg := load()
@@ -236,7 +236,7 @@ func TestRefusalsOfARunningServer(t *testing.T) {
 }
 
 func TestCommandSaysWhichSurvivorIsMissing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		load, h := container(t)
 		cfg := load()
 		box := datadir.MailboxOf(cfg.DataDir)

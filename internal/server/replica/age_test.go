@@ -8,13 +8,13 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/data/treefile"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -62,7 +62,7 @@ func TestSnapshotsAreDueByAge(t *testing.T) {
 		"a failure is not retried":        {age: old, writes: 3 * snapCount, fails: true, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				check := func(err error) {
 					t.Helper()
 					if err != nil {
@@ -82,7 +82,7 @@ func TestSnapshotsAreDueByAge(t *testing.T) {
 						disk.attempts, disk.fails = 0, tc.fails
 					}
 					s := NewSnapshotter(store, tr, SnapshotterOptions{Logger: log, QuickReplay: storage.Backlog{Steps: 1 << 30, Bytes: 1 << 30}})
-					time.Sleep(tc.idle)
+					testutil.SkipTime(t, tc.idle)
 					for range tc.writes {
 						txn := &proto.Txn{Zxid: store.Log().LastZxid() + 1, Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/"}}
 						var b storage.Batch

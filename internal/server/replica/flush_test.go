@@ -6,8 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestGather(t *testing.T) {
@@ -27,7 +28,7 @@ func TestGather(t *testing.T) {
 		{"the server ends", Flush{Delay: 55 * ms}, 1, true, 10 * ms},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				var arrived atomic.Int32
 				var wg sync.WaitGroup
 				defer wg.Wait()

@@ -5,10 +5,10 @@ package hostnames
 import (
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/test/testdns"
+	"paddock/internal/test/testutil"
 )
 
 // kept returns a cache that has looked up the host zk1 by itself.
@@ -46,7 +46,7 @@ func TestLookup(t *testing.T) {
 		}, "[192.0.2.1] [] []", 2 * freshWithin},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			testutil.VirtualTime(t, func(t *testing.T) {
 				cache, zone := kept(t)
 				c.change(zone)
 				began := time.Now()
@@ -62,7 +62,7 @@ func TestLookup(t *testing.T) {
 }
 
 func TestMoveIsNoticedInTheBackground(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		cache, zone := kept(t)
 		moved := cache.Addresses(t.Context(), "zk1").Moved
 		zone.Set("zk1", "192.0.2.2")
@@ -80,7 +80,7 @@ func TestMoveIsNoticedInTheBackground(t *testing.T) {
 }
 
 func TestOtherNamesAreNotKept(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		cache, zone := kept(t)
 		if a := cache.Addresses(t.Context(), "stranger"); a.Err != nil {
 			t.Fatal(a.Err)

@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/test/testutil"
@@ -106,7 +105,7 @@ func TestFollow(t *testing.T) {
 	if most < 2 || most > smallMachine {
 		t.Skipf("%d processors", most)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		// The load is simulated, since a busy machine gives a spinning test only a part of a core.
 		var loadedSince atomic.Pointer[time.Time]
 		used := func() (time.Duration, bool) {

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-	"testing/synctest"
 	"unicode/utf16"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestEncodings(t *testing.T) {
@@ -43,7 +44,7 @@ func TestEncodings(t *testing.T) {
 
 // A reader that waited for more would leave the bubble deadlocked.
 func TestALineArrivesWithoutTheNext(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		for _, data := range []string{"a\n", "\xff\xfea\x00\n\x00"} {
 			r, w := io.Pipe()
 			go io.WriteString(w, data)

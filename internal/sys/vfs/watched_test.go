@@ -4,8 +4,9 @@ package vfs
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // hanging is an FS whose SyncDir waits for a channel.
@@ -20,7 +21,7 @@ func (h hanging) SyncDir(string) error {
 }
 
 func TestWatcherWarnsWhileACallHangs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		const limit = 50 * time.Millisecond
 		h, warned := hanging{NewMem(), make(chan struct{})}, make(chan Call, 100)
 		w := NewWatcher(limit, func(c Call) { warned <- c })

@@ -4,24 +4,15 @@ package testnet
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"runtime/debug"
 	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
-)
 
-// timeLimit bounds the virtual time of a test. Heartbeats keep the clock of a stuck test running, so
-// synctest never reports a deadlock.
-const timeLimit = 3 * time.Hour
+	"paddock/internal/test/testutil"
+)
 
 // bubbles maps each test that runs in a Bubble to its network.
 var bubbles sync.Map
-
-// watchdogs maps each test that runs in a Bubble to the timer that enforces timeLimit.
-var watchdogs sync.Map
 
 // readyResolver makes the first lookup of a name. Package net creates channels in it that every
 // later lookup uses, so they must not belong to a bubble.
@@ -31,37 +22,19 @@ var readyResolver = sync.OnceFunc(func() { net.LookupHost("localhost") })
 // Time passes only while every goroutine of the test waits, so a timeout costs nothing and a slow
 // machine changes no result. A goroutine that works in a loop must therefore sleep between its steps.
 //
-// The test panics after three hours of virtual time. Use SkipTime to go further.
-//
 // The test cannot call t.Run or t.Parallel. Give each row of a table its own Bubble.
 func Bubble(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	readyResolver()
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		n := New(false)
 		bubbles.Store(t, n)
-		watchdog := time.AfterFunc(timeLimit, func() {
-			// Only a panic can end a test from another goroutine. The stacks show where it waits.
-			debug.SetTraceback("all")
-			panic(fmt.Sprintf("%s is still running after %v of virtual time", t.Name(), timeLimit))
-		})
-		watchdogs.Store(t, watchdog)
 		t.Cleanup(func() {
 			bubbles.Delete(t)
 			n.Close()
-			watchdogs.Delete(t)
-			watchdog.Stop()
 		})
 		test(t)
 	})
-}
-
-// SkipTime sleeps for d, however long, and then restarts the time limit of the test's Bubble, if any.
-func SkipTime(t testing.TB, d time.Duration) {
-	if watchdog, ok := watchdogs.Load(t); ok {
-		watchdog.(*time.Timer).Reset(d + timeLimit)
-	}
-	time.Sleep(d)
 }
 
 // Of returns the network of a test in a Bubble, or nil for a test on real time.

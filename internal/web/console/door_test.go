@@ -9,12 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paddock/internal/test/testutil"
 	"paddock/internal/web/console/api"
 )
 
 // The sleeps move the clock of synctest, and take no time.
 func TestVisitsEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		r := register{visits: map[string]*visit{}}
 		var ids []string
 		for range maxVisits {
@@ -27,7 +28,7 @@ func TestVisitsEnd(t *testing.T) {
 		if r.find(ids[0]) == nil || r.find(ids[1]) != nil || idlest.ctx.Err() == nil || r.find("made up") != nil {
 			t.Error("the idlest visit must make room, and no other")
 		}
-		time.Sleep(visitTime)
+		testutil.SkipTime(t, visitTime)
 		if r.find(ids[0]) == nil || r.find(ids[2]) != nil {
 			t.Error("a visit must last from its last request")
 		}
@@ -47,7 +48,7 @@ func TestWhichReadsEndWithTheirVisit(t *testing.T) {
 		"a read, at another login":     {api.Quick, &caller{}, true, true},
 		"a read, at a logout":          {api.Quick, nil, true, true},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			r := register{visits: map[string]*visit{}}
 			id := r.replace("", &caller{}, true)
 			ended := false
@@ -62,7 +63,7 @@ func TestWhichReadsEndWithTheirVisit(t *testing.T) {
 }
 
 func TestGuessesAreSlowedDown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		c := New(Options{Ensembles: []*api.Ensemble{{Users: []string{"u:right"}}}, Log: slog.New(slog.DiscardHandler)})
 		defer c.Close()
 		try := func(address, login string) (bool, time.Duration) {

@@ -13,6 +13,7 @@ import (
 
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/store"
+	"paddock/internal/test/testutil"
 )
 
 // writeOnce makes the store refuse to overwrite or to delete, and leaves the retention to it.
@@ -52,7 +53,7 @@ func TestWriteOnceBucket(t *testing.T) {
 		r.wantRestored("now", "0x43")
 
 		r.opt.KeepFor = 7 * day
-		time.Sleep(8 * day)
+		testutil.SkipTime(r.T, 8*day)
 		report, err := r.try()
 		wantText(r.T, err, "leave out --keep-for")
 		if len(report.Added) == 0 {

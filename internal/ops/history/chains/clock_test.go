@@ -5,10 +5,12 @@ package chains
 import (
 	"testing"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 // afterTheLogs moves the virtual clock past the timestamps in the test data.
-func afterTheLogs() { time.Sleep(50 * 365 * day) }
+func afterTheLogs(t *testing.T) { testutil.SkipTime(t, 50*365*day) }
 
 // misdate makes the last run of c look as if the clock had been ahead.
 func (r *rig) misdate(c *chain, ahead time.Duration) {
@@ -19,7 +21,7 @@ func (r *rig) misdate(c *chain, ahead time.Duration) {
 
 func TestMisdatedChainIsNotPreferred(t *testing.T) {
 	inMemory(t, func(r *rig) {
-		afterTheLogs()
+		afterTheLogs(r.T)
 		r.runAfter(0, "1")
 		r.runAfter(day, "1 2")
 		r.serve(late)
@@ -39,7 +41,7 @@ func TestMisdatedChainIsNotPreferred(t *testing.T) {
 // If both dates are in the past, either may be the wrong one.
 func TestChainsDatedOutOfOrderAreAmbiguous(t *testing.T) {
 	inMemory(t, func(r *rig) {
-		afterTheLogs()
+		afterTheLogs(r.T)
 		r.runAfter(0, "1")
 		r.runAfter(day, "1 2")
 		r.serve(late)

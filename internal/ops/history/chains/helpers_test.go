@@ -19,7 +19,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/ops/history/backup"
@@ -27,7 +26,7 @@ import (
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/vfs"
-	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 )
 
 const day = 24 * time.Hour
@@ -130,7 +129,7 @@ type rig struct {
 }
 
 func inMemory(t *testing.T, test func(*rig)) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		m := &memory{data: map[string][]byte{}, written: map[string]time.Time{}}
 		test(newRig(t, m, m))
 	})
@@ -140,7 +139,7 @@ func inBoth(t *testing.T, test func(*rig)) {
 	t.Parallel()
 	t.Run("objects", func(t *testing.T) { inMemory(t, test) })
 	t.Run("directory", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) { test(newRig(t, store.Dir(filepath.Join(t.TempDir(), "new")), nil)) })
+		testutil.VirtualTime(t, func(t *testing.T) { test(newRig(t, store.Dir(filepath.Join(t.TempDir(), "new")), nil)) })
 	})
 }
 
@@ -177,7 +176,7 @@ func (r *rig) try() (Report, error) { return Run(r.Context(), r.store, r.opt) }
 // runAfter makes a run after a pause, and checks which chains there are then.
 func (r *rig) runAfter(pause time.Duration, want string) Report {
 	r.Helper()
-	testnet.SkipTime(r.T, pause)
+	testutil.SkipTime(r.T, pause)
 	report, err := r.try()
 	must(r.T, err)
 	r.wantChains(want)

@@ -19,7 +19,7 @@ import (
 	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/testnet"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 )
 
@@ -160,7 +160,7 @@ func TestEnsemblesShareATarget(t *testing.T) {
 		// The shop has no more runs, and keeps its chain. The other history keeps its name.
 		name := r.chains()[1].name
 		r.backUp(test, 8*day, "1 2 3", 1)
-		testnet.SkipTime(r.T, 8*day)
+		testutil.SkipTime(r.T, 8*day)
 		old, err := Expired(r.Context(), r.store, time.Now().Add(-7*day), func() (backup.Options, error) { return r.opt.Options, nil })
 		if err != nil || len(old) != 1 || !strings.HasSuffix(old[0].Chain, name) {
 			r.Errorf("the dry run gives %v, %v", old, err)
@@ -335,7 +335,7 @@ func TestMemberThatStaysBehind(t *testing.T) {
 			r.Fatalf("got %v", err)
 		}
 		// After so long it may be a copy of the disks, whose backups must not stop.
-		testnet.SkipTime(r.T, 100*365*day)
+		testutil.SkipTime(r.T, 100*365*day)
 		r.opt.KeepFor = 0
 		r.backUp(ahead, 0, "1 2", 0)
 		r.backUp(behind, time.Second, "1 2 3", 1)

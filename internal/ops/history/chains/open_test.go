@@ -12,12 +12,13 @@ import (
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
+	"paddock/internal/test/testutil"
 )
 
 func TestChoiceOfAChain(t *testing.T) {
 	inBoth(t, func(r *rig) {
 		r.runAfter(0, "1")
-		time.Sleep(day)
+		testutil.SkipTime(r.T, day)
 		r.serve(purged)
 		r.runAfter(day, "1 2") // begins 24 hours before the end, and the first chain ends 48 hours before it
 		for _, c := range []struct{ since, until, chain, warning string }{

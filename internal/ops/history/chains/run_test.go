@@ -15,6 +15,7 @@ import (
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 func TestRunsContinueAChainForADay(t *testing.T) {
@@ -56,7 +57,7 @@ func TestLastDataOutlastsFailuresAndAnEmptyServer(t *testing.T) {
 		r.runAfter(0, "1")
 		r.runAfter(day, "1 2")
 		r.opt.DataDir = r.TempDir()
-		time.Sleep(30 * day)
+		testutil.SkipTime(r.T, 30*day)
 		_, err := r.try()
 		wantText(r.T, err, r.opt.DataDir)
 		r.wantChains("1 2")
@@ -183,9 +184,9 @@ func TestEveryCallMayBeTheLast(t *testing.T) {
 	for last, failed := 0, true; failed; last++ {
 		inMemory(t, func(r *rig) {
 			r.memory.copyFrom(start)
-			time.Sleep(day)
+			testutil.SkipTime(r.T, day)
 			r.serve(middle)
-			time.Sleep(8 * day)
+			testutil.SkipTime(r.T, 8*day)
 			calls := 0
 			r.memory.before = func(string, string) error {
 				if calls++; calls > last {
@@ -204,7 +205,7 @@ func TestEveryCallMayBeTheLast(t *testing.T) {
 			for _, c := range finished(r.chains()) {
 				must(r.T, c.check(r.Context()))
 			}
-			time.Sleep(2 * abandoned)
+			testutil.SkipTime(r.T, 2*abandoned)
 			_, err = r.try()
 			must(r.T, err)
 			r.wantRestored("now", "0x30")
@@ -223,7 +224,7 @@ func TestRunsMayOverlap(t *testing.T) {
 			inMemory(t, func(r *rig) {
 				r.memory.lax = lax
 				r.runAfter(0, "1")
-				time.Sleep(day)
+				testutil.SkipTime(r.T, day)
 				r.serve(late)
 				further := r.opt
 				r.serve(middle)
@@ -258,14 +259,14 @@ func TestRunsMayRemoveEachOthersChains(t *testing.T) {
 		for at, reached := 0, true; reached; at++ {
 			inMemory(t, func(r *rig) {
 				r.memory.copyFrom(start)
-				time.Sleep(day)
+				testutil.SkipTime(r.T, day)
 				r.serve(middle)
-				time.Sleep(8 * day)
+				testutil.SkipTime(r.T, 8*day)
 				calls := 0
 				r.memory.before = func(string, string) error {
 					if calls++; calls == at+1 {
 						for i := range pauses {
-							time.Sleep(time.Duration(i) * 8 * day)
+							testutil.SkipTime(r.T, time.Duration(i)*8*day)
 							_, err := r.try()
 							must(r.T, err)
 						}
@@ -310,7 +311,7 @@ func TestSlowUploadIsNotAbandoned(t *testing.T) {
 			if call != "put" {
 				return nil
 			}
-			time.Sleep(abandoned / 2)
+			testutil.SkipTime(r.T, abandoned/2)
 			pieces++
 			if pieces == 4 {
 				r.memory.before = nil
@@ -367,7 +368,7 @@ func TestFullDiskLetsOldChainsGo(t *testing.T) {
 		r.store = store.Dir(r.TempDir())
 		r.runAfter(0, "1")
 		r.runAfter(day, "1 2")
-		time.Sleep(30 * day)
+		testutil.SkipTime(r.T, 30*day)
 		r.opt.FS = fullFS{vfs.OS}
 		if _, err := r.try(); !errors.Is(err, syscall.ENOSPC) {
 			r.Errorf("got %v", err)

@@ -7,12 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"paddock/internal/test/testutil"
 )
 
 func TestRepeat(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
 		var s Schedule
 		var got []string
 		ctx, stop := context.WithCancel(t.Context())

@@ -10,10 +10,10 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paddock/internal/sys/sock"
+	"paddock/internal/test/testutil"
 	"paddock/internal/test/wordstest"
 )
 
@@ -128,7 +128,7 @@ func TestStatus(t *testing.T) {
 		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "",
 			"a:1: no response within 1m0s (the server is stalled, or this is not its client port)", ""}},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			if got := tt.answers.client(t).Status(t.Context(), []string{"a:1"}); got[0] != tt.want {
 				t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 			}
@@ -154,7 +154,7 @@ func TestHandOver(t *testing.T) {
 		{"not allowed", answers{"a hand": "refused\n", "b hand": "hand" + notAllowed + "\n"},
 			"a: refused\nb: hand is not executed because it is not in the whitelist. Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand"},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		testutil.VirtualTime(t, func(t *testing.T) {
 			tt.answers["srvr"] = paddock
 			got, err := tt.answers.client(t).HandOver(t.Context(), []string{"a", "b"})
 			if tt.problem == "" && (err != nil || got != HandOver{"b", 3, 12, handed}) || tt.problem != "" && fmt.Sprint(err) != tt.problem {

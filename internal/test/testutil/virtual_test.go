@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package testnet
+package testutil
 
 import (
 	"os"
@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-func TestStuckBubbleFailsWithItsName(t *testing.T) {
+func TestStuckTestFailsWithItsName(t *testing.T) {
 	const child = "PADDOCK_TEST_STUCK"
 	if os.Getenv(child) != "" {
-		Bubble(t, func(t *testing.T) { time.Sleep(2 * timeLimit) })
+		VirtualTime(t, func(t *testing.T) { time.Sleep(2 * timeLimit) })
 		return
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), child+"=1")
 	out, err := cmd.CombinedOutput()
-	for _, want := range []string{t.Name() + " is still running", "bubble_test.go"} {
+	for _, want := range []string{t.Name() + " is still running", "virtual_test.go"} {
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("got %v, want a failure with %q:\n%s", err, want, out)
 		}
@@ -27,7 +27,7 @@ func TestStuckBubbleFailsWithItsName(t *testing.T) {
 }
 
 func TestSkippedTimeDoesNotCount(t *testing.T) {
-	Bubble(t, func(t *testing.T) {
+	VirtualTime(t, func(t *testing.T) {
 		start := time.Now()
 		SkipTime(t, 10*timeLimit)
 		if skipped := time.Since(start); skipped != 10*timeLimit {
