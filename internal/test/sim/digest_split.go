@@ -70,7 +70,8 @@ const completeTree, incompleteTree = 'c', 'i'
 
 // loseLogs stops all members while they serve, once. Some voters, but never all, then start as after the loss of a log.
 func (r *run) loseLogs() {
-	if !r.maySplit() {
+	isEmpty := func(s *server) bool { return s.index < r.set.voters && s.disk.last() <= 0 }
+	if !r.maySplit() || slices.ContainsFunc(r.servers, isEmpty) { // an empty voter cannot have the complete tree
 		return
 	}
 	r.split = &split{broughtAlong: true, lostLogs: true}

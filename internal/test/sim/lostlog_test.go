@@ -21,3 +21,10 @@ func TestLostLogs(t *testing.T) {
 		}
 	}
 }
+
+// With this seed, the fault is due before the only healthy voter has logged a transaction.
+func TestLostLogsBesideAnEmptyVoter(t *testing.T) {
+	if r := Run(0x4c1de5648508, Options{Aim: aimAtLostLogs}); r.Failure != nil {
+		t.Errorf("%v\n%s", r.Failure, r.Setup)
+	}
+}
