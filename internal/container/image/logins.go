@@ -56,7 +56,7 @@ func (s *Setup) logins() {
 // password, and the tools then connect anonymously. A Secret that was created from a file often ends with a newline.
 func clientLogin(env func(string) string) (own user, ok bool) {
 	own = user{env("ZOO_CLIENT_USER"), strings.TrimRight(env("ZOO_CLIENT_PASSWORD"), "\r\n")}
-	// A reference would make the JAAS file invalid, and a server with quorum SASL needs that file to start.
+	// JAAS cannot escape ${...} in a password, and a server with quorum SASL needs a valid file to start.
 	return own, own.name != "" && own.password != "" && !jaas.HasReference(own.password)
 }
 

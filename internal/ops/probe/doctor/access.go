@@ -35,8 +35,9 @@ func (s *server) user() userdir.User {
 		return userdir.User{UID: os.Geteuid(), GID: os.Getegid()}
 	}
 	creator := userdir.Owner(datadir.Files(s.dataDir()))
-	isPlausible := owner.UID != 0 && creator.UID != 0 && creator.UID != owner.UID && !creator.CannotWrite(s.dataDir())
-	if isPlausible && (!s.isStopped() || creator.UID == os.Geteuid()) {
+	ownersDiffer := owner.UID != 0 && creator.UID != 0 && creator.UID != owner.UID
+	creatorMayBeServer := ownersDiffer && !creator.CannotWrite(s.dataDir())
+	if creatorMayBeServer && (!s.isStopped() || creator.UID == os.Geteuid()) {
 		return creator
 	}
 	return owner
