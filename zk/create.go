@@ -69,7 +69,7 @@ func (c *Client) prepareCreate(op proto.OpCode, path string, acl []ACL, flags Cr
 
 func checkACL(op proto.OpCode, path string, acl []ACL) error {
 	if len(acl) == 0 {
-		return &Error{Op: op.String(), Path: path, Code: ErrInvalidACL, Cause: errors.New("the list is empty")}
+		return &Error{Op: op.String(), Path: path, Code: ErrInvalidACL, Cause: errors.New("the ACL list is empty")}
 	}
 	return nil
 }

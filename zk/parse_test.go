@@ -43,7 +43,7 @@ func TestParseServers(t *testing.T) {
 		{"dns-srv://_zk._tcp.test", "dns-srv://_zk._tcp.test", "", ""},
 		{" dns-srv://zk.test/app", "dns-srv://zk.test", "/app", ""},
 		{"dns-srv://", "", "", "names no host"},
-		{"dns-srv://a,b", "", "", "one name"},
+		{"dns-srv://a,b", "", "", "one DNS name"},
 		{"dns-srv://a:1", "", "", "without a port"},
 		{"a:1/app,b:1", "", "", "the path is given once"},
 		{"fe80::1:2181", "", "", "brackets"},

@@ -39,7 +39,8 @@ func ParseServers(s string) (servers []string, chroot string, err error) {
 	case len(servers) == 0:
 		return nil, "", fmt.Errorf("zk: server list %q names no host: write host:port,host:port", s)
 	case srv && strings.ContainsAny(hosts, ",:["):
-		return nil, "", fmt.Errorf("zk: server list %q: write one name without a port: %sname", s, srvScheme)
+		return nil, "", fmt.Errorf("zk: server list %q: an SRV lookup takes one DNS name without a port, as in %sname",
+			s, srvScheme)
 	case srv:
 		servers[0] = srvScheme + strings.TrimSpace(hosts)
 	}

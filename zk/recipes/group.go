@@ -36,7 +36,8 @@ func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts
 	name, data := m.ID, m.Data
 	if b.layout == Kazoo {
 		if len(data) > 0 {
-			return nil, fmt.Errorf("recipes: a group member cannot have data in the Kazoo layout: %w",
+			return nil, fmt.Errorf("recipes: Member.Data must be empty in the Kazoo layout, "+
+				"which stores only the ID: %w",
 				errors.ErrUnsupported)
 		}
 		name, data = b.layout.uuid()+partySuffix, []byte(m.ID)
@@ -95,7 +96,8 @@ func (g *Group) Err() error {
 	}
 	for _, n := range g.cache.Nodes() {
 		if _, member := g.layout.member(&n); !member && n.Stat.EphemeralOwner != 0 {
-			return fmt.Errorf("%w: %s is not a group member in the Kazoo layout", ErrMalformed, n.Path)
+			return fmt.Errorf("%w: %s is not a group member in the Kazoo layout: "+
+				"use the Curator layout for this group", ErrMalformed, n.Path)
 		}
 	}
 	return nil

@@ -44,7 +44,8 @@ func newQueue(b base, kind queueKind) *queue {
 	case b.lockPath == "":
 		q.lockPath = b.path + "-locks"
 	case b.lockPath == b.path:
-		q.invalid = fmt.Errorf("recipes: the queue %s is its own lock path: %w", b.path, zk.ErrBadArguments)
+		q.invalid = fmt.Errorf("recipes: the queue %s needs a lock path that differs from its own path: %w",
+			b.path, zk.ErrBadArguments)
 	}
 	q.backlog, q.receipts, q.spare = newBacklog(q), &receipts{base: q.at(q.lockPath)}, make(chan string)
 	return q

@@ -49,7 +49,8 @@ func (b *backlog) reportStray(ctx context.Context) error {
 	if b.strayTold = path != ""; told || path == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s belongs to another layout: a consumer needs %s", ErrMalformed, path, options)
+	return fmt.Errorf("%w: the queue item %s was written in another layout: create the consumer with %s",
+		ErrMalformed, path, options)
 }
 
 // findStray returns the path of a stray or of their directory, and the options that would take it.
