@@ -43,7 +43,8 @@ func load(settings map[string]string, log *slog.Logger) (auth.Scheme, error) {
 		}
 		hash, err := hex.DecodeString(fields[0])
 		if err != nil || len(hash) != sha256.Size || len(fields) != 2 || strings.ContainsAny(fields[1], `*?[\`) {
-			return nil, fmt.Errorf("%s:%d: want a SHA-256 hash in hex and a name without wildcards", file, i+1)
+			return nil, fmt.Errorf("%s:%d: expected a token's SHA-256 hash in hex, "+
+				"followed by a user name without wildcards", file, i+1)
 		}
 		key := [sha256.Size]byte(hash)
 		s[key] = append(s[key], fields[1])

@@ -73,7 +73,8 @@ func TestBadFileEndsTheStart(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		for _, bad := range []string{"hunter2 bob", "abcd bob", line("a", ""), line("a", "*")} {
 			err := servertest.New(t, options(t, "\n"+bad)).Start()
-			if err == nil || !strings.Contains(err.Error(), "tokens:2: want") || strings.Contains(err.Error(), "hunter2") {
+			if err == nil || !strings.Contains(err.Error(), "tokens:2: expected") ||
+				strings.Contains(err.Error(), "hunter2") {
 				t.Errorf("%q: %v", bad, err)
 			}
 		}
