@@ -103,7 +103,8 @@ func reap(first int, ownGroup bool) <-chan ending {
 				endings <- ending{status: status.ExitStatus()}
 			case ownGroup && (status.StopSignal() == syscall.SIGTTIN || status.StopSignal() == syscall.SIGTTOU):
 				// Nobody would give its process group the terminal, so it would stay stopped and keep the lease.
-				endings <- ending{stuck: "it cannot use the terminal here, and was stopped; redirect its input"}
+				endings <- ending{stuck: "the program was terminated because it tried to use the terminal from the " +
+					"background; redirect its input"}
 			}
 		}
 	}()

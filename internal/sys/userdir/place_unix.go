@@ -34,8 +34,8 @@ type link struct {
 }
 
 func (l link) refusal() error {
-	return fmt.Errorf("%s is a link to %s, where user %d, who controls the link, cannot write: %w; "+
-		"if the link is right, name its target", l.path, l.target, l.user.uid, ErrUnsafe)
+	return fmt.Errorf("%s is a link to %s, but user %d controls the link and cannot write to its target: %w; "+
+		"if the link is intended, use the target's path instead", l.path, l.target, l.user.uid, ErrUnsafe)
 }
 
 // at calls do with the place of name. With followLast, that place is no link.

@@ -201,9 +201,9 @@ func (f guardedFS) MkdirAll(name string, perm fs.FileMode) error {
 	}
 	for _, dir := range f.guard.dirs {
 		if dir.path == name && dir.wasRenamed() {
-			return fmt.Errorf("%s was renamed: move it back, or, if it is still named version-2, "+
-				"configure its new parent and restart; otherwise the server exits "+
-				"when it needs a new log file, and can restart empty", name)
+			return fmt.Errorf("%s was renamed: move it back, or, if only its parent changed, "+
+				"set dataDir or dataLogDir to the new parent and restart; "+
+				"otherwise the server exits when it needs a new log file, and can restart empty", name)
 		}
 	}
 	return f.FS.MkdirAll(name, perm)
