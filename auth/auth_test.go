@@ -79,8 +79,8 @@ func TestSchemeIsOffUnlessNamed(t *testing.T) {
 func TestWrongNamesEndTheStart(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		for _, tt := range []struct{ name, enforced, want string }{
-			{"super", "ip", "is taken"},
-			{"sasl", "ip", "is taken"},
+			{"super", "ip", "is reserved"},
+			{"sasl", "ip", "is reserved"},
 			{"mine", "other", `"other" is enforced`},
 		} {
 			if err := servertest.New(t, options(tt.name, tt.enforced)).Start(); err == nil || !strings.Contains(err.Error(), tt.want) {

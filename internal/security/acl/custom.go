@@ -19,7 +19,8 @@ func (a *Authority) addCustom(schemes []auth.Scheme) error {
 	for _, s := range schemes {
 		name := s.Name()
 		if slices.Contains(reserved, name) || a.custom[name] != nil {
-			return fmt.Errorf("acl: the name %q of an added scheme is taken", name)
+			return fmt.Errorf("acl: the name %q of a custom authentication scheme is reserved or already registered",
+				name)
 		}
 		a.custom[name] = s
 	}

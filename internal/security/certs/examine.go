@@ -78,7 +78,8 @@ func (s *Source) rehearse(ctx context.Context) (problems []Problem) {
 	return problems
 }
 
-const adviceIssue = "Issue a certificate without this fault, or add one to the key store."
+const adviceIssue = "Reissue the certificate to fix this problem, or add a second, " +
+	"suitable certificate to the key store."
 
 // checkOwnChain judges a server's chain without knowing what its clients trust.
 func checkOwnChain(cs tls.ConnectionState) error {
@@ -125,7 +126,8 @@ func (s *Source) judgeAsMember(ctx context.Context, host string, atClient, atSer
 	chains = checkTrust(sent, asClient)
 	if checkNames && set.ClientHostnameVerification {
 		add(asClient, false, s.checkOwnAddress(ctx, sent[0], chains, host), "members that this server dials will refuse it",
-			"Add the address to the certificate, or give it reverse DNS with "+set.Key("allowReverseDnsLookup")+"=true, or set "+
+			"Add the IP address to the certificate, or add a reverse DNS record for the address and set "+
+				set.Key("allowReverseDnsLookup")+"=true, or set "+
 				set.Key("clientHostnameVerification")+"=false on all members.")
 	}
 }

@@ -51,7 +51,8 @@ func checkCommonName(authority *x509.Certificate, name string) error {
 			!slices.ContainsFunc(authority.ExcludedDNSDomains, func(base string) bool { return matchName(name, base) }) // a star could stand for it
 	}
 	if !ok {
-		return fmt.Errorf("its common name %q is not permitted, and counts as a host for lack of an alternative name", name)
+		return fmt.Errorf("the certificate has no subject alternative name, "+
+			"so its common name %q is checked as a hostname and is not permitted", name)
 	}
 	return nil
 }

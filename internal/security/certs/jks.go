@@ -14,7 +14,8 @@ import (
 	"paddock/internal/security/fips"
 )
 
-var errLatin1 = fmt.Errorf("the password of a JKS file must consist of Latin-1 characters: %s and a password in ASCII", convertTo("PKCS12"))
+var errLatin1 = fmt.Errorf("the password of a JKS file must consist of Latin-1 characters: %s, "+
+	"and choose an ASCII password for the new file", convertTo("PKCS12"))
 
 func (c *contents) addJKS(data []byte, password string, withKeys bool) error {
 	if err := fips.Refuse("JKS files"); err != nil {

@@ -53,7 +53,7 @@ func (st *stores) addKeys(c *contents, now time.Time) error {
 	case len(outdated) > 0:
 		return c.withOdd(outdated[0])
 	case len(c.odd) > 0:
-		return c.withOdd(errors.New("no key can be used"))
+		return c.withOdd(errors.New("the key store has no usable private key"))
 	}
 	return errors.New("the file has no private key: specify a file that contains the key, " +
 		"and put a separate certificate in certificatePath")

@@ -70,7 +70,7 @@ func selfIssued(cert *x509.Certificate) bool {
 // constraints holds the bases of an authority's name constraints, each a GeneralName.
 type constraints struct{ permitted, excluded []asn1.RawValue }
 
-var errConstraints = errors.New("they are malformed, or set a minimum or a maximum, which is not supported")
+var errConstraints = errors.New("the constraints are malformed, or use the unsupported minimum or maximum field")
 
 func parseConstraints(der []byte) (c constraints, err error) {
 	var lists []asn1.RawValue
@@ -171,11 +171,11 @@ func (c constraints) checkDirectory(what string, der []byte) error {
 	excludes, excluded := search(c.excluded)
 	switch {
 	case (permits || excludes) && !sound:
-		return errors.New(what + " cannot be compared with them")
+		return errors.New(what + " cannot be checked against the constraints")
 	case excluded:
 		return errors.New(what + " is excluded")
 	case permits && !permitted:
-		return errors.New(what + " is not below a permitted name")
+		return errors.New(what + " is outside the permitted subtrees")
 	}
 	return nil
 }

@@ -154,7 +154,8 @@ func fetchList(url string, cert, issuer *x509.Certificate) (serials, error) {
 	for _, e := range list.TBSCertList.Extensions {
 		scope := e.Id.Equal(oidIssuingDistributionPoint)
 		if scope && !covers(e.Value, cert) || !scope && e.Critical {
-			return nil, fmt.Errorf("the revocation list is not complete for this certificate (extension %s)", e.Id)
+			return nil, fmt.Errorf("the revocation list does not fully cover this certificate: its scope is limited, "+
+				"or a critical extension is unsupported (extension %s)", e.Id)
 		}
 	}
 	revoked := serials{}

@@ -85,10 +85,10 @@ func TestRevocation(t *testing.T) {
 		"not a list":          {"crl", []byte("<html>"), nil, "not a revocation list"},
 		"old list":            {"crl", revocationList(ca, -day, own), nil, "valid only"},
 		"foreign list":        {"crl", revocationList(foreign, day, own), nil, "not signed"},
-		"delta list":          {"crl", revocationList(ca, day, own, delta), nil, "not complete"},
-		"list of authorities": {"crl", revocationList(ca, day, own, onlyAuthorities), nil, "not complete"},
+		"delta list":          {"crl", revocationList(ca, day, own, delta), nil, "not fully cover"},
+		"list of authorities": {"crl", revocationList(ca, day, own, onlyAuthorities), nil, "not fully cover"},
 		"its partition":       {"crl", revocationList(ca, day, own, scope(site.URL+"/crl")), nil, ""},
-		"other partition":     {"crl", revocationList(ca, day, own, scope(site.URL+"/other")), nil, "not complete"},
+		"other partition":     {"crl", revocationList(ca, day, own, scope(site.URL+"/other")), nil, "not fully cover"},
 		"good":                {"ocsp", nil, respond(ca.Cert, peer, ocsp.Good, day), ""},
 		"revoked":             {"ocsp", clean, respond(ca.Cert, peer, ocsp.Revoked, day), "is revoked"},
 		"unknown":             {"ocsp", nil, respond(ca.Cert, peer, ocsp.Unknown, day), "does not know"},
@@ -155,7 +155,7 @@ func TestHandshakesShareARequest(t *testing.T) {
 				if all.Wait(); requests.Load() != want {
 					t.Fatalf("%d requests, want %d", requests.Load(), want)
 				}
-				advance(t, keep * 2 / 3)
+				advance(t, keep*2/3)
 			}
 		})
 	}

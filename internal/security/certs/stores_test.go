@@ -205,7 +205,7 @@ func TestRefusalSaysHowToConvert(t *testing.T) {
 		format string
 	}{
 		"MAC":     {fixture("md5.p12"), "JKS"},
-		"Latin-1": {withPassword(fixture("both.jks"), "€"), "PKCS12 and a password in ASCII"},
+		"Latin-1": {withPassword(fixture("both.jks"), "€"), "PKCS12, and choose an ASCII password"},
 		"in BER":  {tlsconf.Store{Location: tempFile(t, ber), Password: certtest.Password}, "PKCS12 -srcstoretype PKCS12"},
 	} {
 		_, err := Load(tlsconf.Settings{KeyStore: tc.store}, nil)
@@ -331,9 +331,10 @@ func TestKeyAndCertificateInTwoFiles(t *testing.T) {
 	ca := certtest.NewCA(t)
 	own, other := pairOf(t, ca.Intermediate("issuer").Issue("own")), pairOf(t, ca.Issue("other"))
 	for name, tc := range map[string]struct{ key, cert, want string }{
-		"a pair":         {own.Location, own.CertificatePath, ""},
-		"swapped":        {own.CertificatePath, own.Location, "location to the key, and certificatePath to the"},
-		"of two pairs":   {own.Location, other.CertificatePath, other.CertificatePath + ": no key can be used; PEM block 1: there is no certificate"},
+		"a pair":  {own.Location, own.CertificatePath, ""},
+		"swapped": {own.CertificatePath, own.Location, "location to the key, and certificatePath to the"},
+		"of two pairs": {own.Location, other.CertificatePath,
+			other.CertificatePath + ": the key store has no usable private key; PEM block 1: there is no certificate"},
 		"only the key":   {own.Location, "", "name its file in certificatePath"},
 		"the key twice":  {own.Location, own.Location, "the certificatePath file has no certificate"},
 		"no first file":  {"absent", own.CertificatePath, "the key file: "},

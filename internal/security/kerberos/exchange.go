@@ -163,7 +163,8 @@ func (k *kdcs) exchange(ctx context.Context, principal string, granting ticket, 
 			return ticketOf(reply.KDCRepFields), nil
 		}
 		if len(got.NameString) != 2 || got.NameString[0] != "krbtgt" {
-			return ticket{}, fmt.Errorf("the KDC responded to a request for %s with a ticket for %.200q: ask for the service by the name that the KDC has",
+			return ticket{}, fmt.Errorf("the KDC responded to a request for %s with a ticket for %.200q: "+
+				"configure the service principal exactly as it is registered in the KDC",
 				fullName(service, realm), fullName(got, realm))
 		}
 		granting, realm = ticketOf(reply.KDCRepFields), got.NameString[1]

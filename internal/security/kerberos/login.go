@@ -21,7 +21,7 @@ const (
 	maxPause = time.Minute
 )
 
-var errClosed = errors.New("the Kerberos login is closed")
+var errClosed = errors.New("the Kerberos client has been shut down")
 
 // A Login holds the tickets of a principal. It renews its ticket-granting ticket when
 // four fifths of the ticket's time have passed. It is safe for concurrent use.

@@ -70,7 +70,8 @@ func (s Store) CertificateFile() string { return cmp.Or(s.CertificatePath, s.Loc
 // A peer sends none if it has none that the server has asked for.
 func Explain(err error) error {
 	if err != nil && strings.Contains(err.Error(), "didn't provide a certificate") {
-		return fmt.Errorf("%w: it has none, or none from a trusted CA, or its key is of a kind that is not supported, such as RSA-PSS", err)
+		return fmt.Errorf("%w: the peer has no certificate, or none from a trusted CA, "+
+			"or its key type is not supported, such as RSA-PSS", err)
 	}
 	return err
 }
