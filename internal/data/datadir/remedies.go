@@ -55,7 +55,8 @@ func mayReplaceConfluent() Decision {
 
 func guardedList(m MembersFacts) Decision {
 	return refusal(GuardedList, errors.New("server "+m.Guard), ". ",
-		"A static server list must have the same voters and observers, or it risks a split brain")
+		"A static server list must have the same voters and observers as the ensemble's current membership, "+
+			"or it risks a split brain")
 }
 
 func (f Facts) logVolumeLost() Decision {
@@ -92,7 +93,7 @@ func (f Facts) dataLost() Decision {
 // RefuseUnrecordable is the decision for a new server that cannot write the record Founded, for the given cause.
 func RefuseUnrecordable(cause error) Decision {
 	d := refusal(Unrecordable, errors.New("this server has no data, and cannot write the bootstrap marker for a new ensemble"), ": ",
-		"fix the following error, or set members.found=false if the ensemble already exists")
+		"fix the following error, or disable bootstrapping with members.found=false if the ensemble already exists")
 	d.Err = fmt.Errorf("%w: %w", d.Err, cause)
 	return d
 }
@@ -142,9 +143,9 @@ func (f Facts) emptyNotAllowed() Decision {
 
 func (f Facts) awaitsLeader() Decision {
 	return Decision{Case: AwaitsLeader, Action: Wait, Problem: "this server has no data, so it does not vote until it has synced from a leader",
-		Remedy: "If a recovery needs its vote, keep the survivors running, create the file initialize and restart it. " +
-			"If all servers are empty, restore a backup. To start with an empty tree, " +
-			"start them once with db.autocreate=true, or create this file on each and restart them",
+		Remedy: "If a recovery needs its vote, keep the survivors running, create the file initialize and restart " +
+			"this server. If all servers are empty, restore a backup. To start with an empty tree, " +
+			"start them once with db.autocreate=true, or create the file initialize on each and restart them",
 		File: InitializePath(f.Logs.Dir)}
 }
 
@@ -160,5 +161,6 @@ func (f Facts) servedByOthers() Decision {
 
 // Outdated explains why the members file does not count if ServedByOthers is set.
 func (m MembersFacts) Outdated() string {
-	return m.Path + ": Apache ZooKeeper or an older paddock has used this data since, so the membership is taken from the server.N lines"
+	return m.Path + ": Apache ZooKeeper or an older paddock has used this data since this file was written, " +
+		"so the membership is taken from the server.N lines"
 }

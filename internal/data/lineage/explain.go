@@ -79,11 +79,13 @@ func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps [
 // Explain says why a server whose data is own stays out for a successor, and what ends that.
 // inContainer says that the server runs in a container, in which no command finds it stopped.
 func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []string) {
-	takeBack := `stop its servers and this one, and run "paddock server recover ` + UsualConfig + ` --take-back" on this server`
+	takeBack := `stop the recovered servers and this one, and run "paddock server recover ` +
+		UsualConfig + ` --take-back" on this server`
 	if inContainer {
-		takeBack = `stop its servers, and run "paddock container recover --take-back" in this container`
+		takeBack = `stop the recovered servers, and run "paddock container recover --take-back" in this container`
 	}
-	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage %s after zxid %s, as reported by server %d", own, r.ID, r.At, r.Server)
+	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage (cluster ID) %s after zxid %s, "+
+		"as reported by server %d", own, r.ID, r.At, r.Server)
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
@@ -95,7 +97,8 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 
 // ExplainHearsay is like Explain, for a server that knows of the successor only from another replaced server.
 func (r Replacement) ExplainHearsay(otherName string, own Card) (text, step string) {
-	text = fmt.Sprintf("this server has %s; %s has the same lineage, and reports that a recovery replaced it with lineage %s after zxid %s",
+	text = fmt.Sprintf("this server has %s; %s has the same lineage (cluster ID), "+
+		"and reports that a recovery replaced their ensemble with lineage %s after zxid %s",
 		own, otherName, r.ID, r.At)
 	return text, fmt.Sprintf("Stop this server, or restore its connectivity to server %d of the recovered ensemble. Keep its files.", r.Server)
 }

@@ -35,10 +35,11 @@ func ExplainUnverified(ownID int64, own Card, otherID int64, other Card) (text s
 		newerID, comparison, olderID, newer.Zxid, older.Zxid, doubtedID)
 
 	const wipe = "stop it, move its version-2 directories away and start it again"
-	fix := fmt.Sprintf("If no files were replaced, start all voters. "+
-		"If server %d still does not serve, %s while server %d is running.", olderID, wipe, newerID)
+	fix := fmt.Sprintf("If no data files were replaced by hand, start all voters. If server %d still does not serve, "+
+		"%s while server %d is running.", olderID, wipe, newerID)
 	if other.Serving {
-		fix = fmt.Sprintf("If no files were replaced, resync server %d from the serving ensemble: %s.", ownID, wipe)
+		fix = fmt.Sprintf("If no data files were replaced by hand, resync server %d from the serving ensemble: %s.",
+			ownID, wipe)
 	}
 	return text, []string{AdviceCompareFirst, fix}
 }

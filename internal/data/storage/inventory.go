@@ -134,6 +134,6 @@ func (s *Store) hasUnknownTxns(log File) bool {
 }
 
 func foreignFileError(f File) error {
-	return fmt.Errorf("this server did not write %s: restart it to load that data, "+
-		"or move that data away to keep the current data", f.Path)
+	return fmt.Errorf("this server did not write %s: restart the server to load the copied-in files, "+
+		"or move them away to keep the data that is in memory", f.Path)
 }

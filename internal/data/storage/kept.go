@@ -332,7 +332,8 @@ func (s *Store) yieldKept(why error) bool {
 	}
 	k := list[max(0, slices.IndexFunc(list, func(k ReplacedData) bool { return !k.Committed }))]
 	if err := s.Discard(k); err != nil {
-		s.log.Error("low disk space: failed to delete the saved copy of replaced data", "err", err)
+		s.log.Error("low disk space: failed to delete the copy of old data that was saved before a resync or restore",
+			"err", err)
 		return false
 	}
 	s.removals.Add(1)

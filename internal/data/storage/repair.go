@@ -25,7 +25,9 @@ type RepairStatus struct {
 }
 
 // AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.
-const AdviceSwitched = "The previous directory is now stale. To return to it, switch back while the server is running, or stop the server and copy the current data into it"
+const AdviceSwitched = "The previous data directory is now stale. To use it again, " +
+	"put it back at the configured path while the server is running, " +
+	"or stop the server and copy the current data into it"
 
 // IsWiped reports whether neither a snapshot nor a log is left. Logs without a snapshot are not a wipe,
 // because a server cannot start from them.

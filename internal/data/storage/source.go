@@ -190,7 +190,8 @@ func AdviceWithoutSnapshot(logs []File) string {
 	if len(logs) == 0 || logs[0].Zxid.Counter() != 1 || logs[0].Zxid.Epoch() > 1 {
 		return ""
 	}
-	return " (the logs begin with the first transaction, so a server can write the snapshot: start one on them with snapshot.trust.empty=true)"
+	return " (the logs begin with the first transaction, so the missing snapshot can be rebuilt: " +
+		"start a server on this directory with snapshot.trust.empty=true)"
 }
 
 // ErrAhead means that a snapshot was still being written at the transaction up to which it is loaded.

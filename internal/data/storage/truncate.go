@@ -13,7 +13,7 @@ import (
 
 // ErrTooFarBack means that a truncation would leave nothing to load: all
 // snapshots hold later transactions.
-var ErrTooFarBack = errors.New("every snapshot holds later transactions")
+var ErrTooFarBack = errors.New("every snapshot contains transactions after the truncation point")
 
 // Truncate removes all transactions after z, and the snapshots that contain any of them.
 // It returns the last remaining zxid, which is less than z if z was never logged. In that

@@ -131,7 +131,8 @@ func (p *truncationPlan) readLogs() error {
 	}
 	// Only a log without gaps up to this server's last zxid proves that z was never logged.
 	if p.last != p.z && (p.logsFirst || p.gone.after(p.prev)) {
-		return &GapError{What: fmt.Sprintf("the log has no transaction %s, only those up to %s, and it may lack some after that", p.z, p.last), Hint: hintGap}
+		return &GapError{What: fmt.Sprintf("the log has no transaction %s to truncate to: "+
+			"the closest earlier one is %s, and the log may have a gap after it", p.z, p.last), Hint: hintGap}
 	}
 	p.logsFirst = p.logsFirst || !p.complete()
 	return nil
@@ -166,7 +167,7 @@ func (p *truncationPlan) entry(path string, e Entry) error {
 	case p.gone.between(prev, e.Zxid):
 		return &GapError{File: path, Offset: e.Offset, Hint: hintGap,
 			What: fmt.Sprintf("transaction %s follows %s, "+
-				"but a snapshot taken between them includes later transactions", e.Zxid, prev)}
+				"but a snapshot shows that transactions between them are missing from the log", e.Zxid, prev)}
 	}
 	if duplicate, err := p.check.duplicate(path, e); duplicate || err != nil {
 		return err

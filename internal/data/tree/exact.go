@@ -29,7 +29,7 @@ func (s *Snapshot) exactNodes(yield func(path, data []byte, aclKey int64, st *pr
 		at := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
 		if !s.longView.lock() {
-			return errors.New("the tree was replaced")
+			return errors.New("a resync or restore replaced the data tree while the snapshot was being written")
 		}
 		n := *s.longView.node(at.ref)
 		if at.ref != rootRef {
