@@ -159,7 +159,9 @@ func TestWarned(t *testing.T) {
 		{"backslash", `metricsProvider.dir=C:\zk`, "zoo.cfg:2: metricsProvider.dir loses a backslash"},
 		{"quoted text", `metricsProvider.host="x"`,
 			`zoo.cfg:2: metricsProvider.host="x" is used literally (quotes are a part of the value; leave them out)`},
-		{"octal", "snapCount=010", "zoo.cfg:2: snapCount=010 is 10 here; Apache's server reads most numbers that begin with 0 as octal"},
+		{"octal", "snapCount=010",
+			"zoo.cfg:2: snapCount=010 is read as decimal 10; " +
+				"Apache ZooKeeper reads most numbers that begin with 0 as octal"},
 		{"version-2", "dataLogDir=/x/version-2", "zoo.cfg:2: dataLogDir=/x/version-2 is most likely meant to be /x: "},
 		{"version-2 and a slash", "dataLogDir=/x/version-2/", "is most likely meant to be /x: "},
 		{"comment behind a digest", "DigestAuthenticationProvider.superDigest=super:x= # admin",
@@ -648,7 +650,8 @@ func TestEmptyAddressBesideAServerLine(t *testing.T) {
 	write(t, filepath.Join(dir, "myid"), "1")
 	file := write(t, filepath.Join(dir, "zoo.cfg"), "dataDir="+dir+"\nclientPortAddress=\nserver.1=127.0.0.1:1:2;3\n")
 	c, err := Load(Source{File: file})
-	if err != nil || len(c.Warnings) != 1 || !strings.HasSuffix(c.Warnings[0], "by server.1 the server listens on every interface") {
+	if err != nil || len(c.Warnings) != 1 ||
+		!strings.HasSuffix(c.Warnings[0], "server.1 makes the server listen on every interface") {
 		t.Errorf("%v, %q", err, c.Warnings)
 	}
 }

@@ -182,7 +182,7 @@ func (d *Dynamic) point(file string, c *quorum.Config) error {
 		return err
 	}
 	if !utf8.ValidString(abs) {
-		return fmt.Errorf("%s: the name is not UTF-8, and %s could not hold it", abs, d.file)
+		return fmt.Errorf("%s: the path is not UTF-8, so it cannot be written to %s as dynamicConfigFile", abs, d.file)
 	}
 	data, perm, err := d.readMain()
 	if err != nil {

@@ -83,7 +83,7 @@ func (l *loader) keepFormerLine(line quorum.Member) {
 		return
 	}
 	desired.FormerLine = &line
-	l.warn("%s has no server.%d line. This server is using its previous line, "+
+	l.warn("%s has no server.%d line. This server is using its line from an earlier membership, "+
 		"because an interrupted membership change may need its vote. "+
 		"Stop this server once the ensemble is serving and no longer lists it as a member", l.memberOrigin(), line.ID)
 }

@@ -78,7 +78,8 @@ func (f *findings) readDynamic(file string) (lines []setting) {
 	for _, p := range f.readProperties(file) {
 		switch origin := (Origin{file, p.line}); {
 		case p.key == "version":
-			f.refuse(origin, p.key, p.value, "does not belong in a dynamic file: the version is the end of the file's name")
+			f.refuse(origin, p.key, p.value,
+				"does not belong in a dynamic file: the version is taken from the file name's suffix")
 		case !isMember(p.key):
 			f.refuse(origin, nameOnly(p.key), mask(p.key, p.value), "does not belong in a dynamic file, which holds server, group and weight lines only")
 		default:

@@ -129,7 +129,7 @@ func (l *loader) emptyAddress() {
 		return
 	}
 	if l.ownLine != "" { // the other members and clients know the server by that line
-		l.warn("%s: clientPortAddress is empty and has no effect: by %s the server listens on %s",
+		l.warn("%s: clientPortAddress is empty and has no effect: %s makes the server listen on %s",
 			c.Given["clientPortAddress"].Origin, l.ownLine, cmp.Or(c.ClientPortAddress, "every interface"))
 		return
 	}
@@ -169,7 +169,7 @@ func (l *loader) resolveSizes() {
 	}
 	c.JuteMaxBufferExtra = max(c.JuteMaxBufferExtra, 1024) // leave room for the transaction header
 	if c.LargeRequestThreshold > c.LargeRequestMaxBytes {
-		l.warn("%s: largeRequestThreshold=%d is above largeRequestMaxBytes=%d and switched off",
+		l.warn("%s: largeRequestThreshold=%d is above largeRequestMaxBytes=%d, so the threshold is disabled",
 			c.Given["largeRequestThreshold"].Origin, c.LargeRequestThreshold, c.LargeRequestMaxBytes)
 		c.LargeRequestThreshold = -1
 	}
@@ -190,7 +190,8 @@ func (l *loader) resolveAuth() {
 		}
 		switch scheme := authSchemes[className(s.value)]; scheme {
 		case "":
-			l.warn("%s: %s=%s: this Java class cannot be loaded; the scheme does not exist here", s.origin, s.key, printable(s.value))
+			l.warn("%s: %s=%s: this Java class cannot be loaded, so its authentication scheme is unavailable",
+				s.origin, s.key, printable(s.value))
 		case "digest":
 			c.AuthProviders[scheme] = c.Digest.Enabled
 		default:

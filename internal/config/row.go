@@ -233,7 +233,7 @@ func (r *row) integer(s string) (n int64, reason, note string) {
 		return 0, r.rangeText(), ""
 	}
 	if digits := strings.TrimLeft(s, "+-"); r.spell != fileOnly && base == 10 && len(digits) > 1 && digits[0] == '0' {
-		note = fmt.Sprintf("is %d here; Apache's server reads most numbers that begin with 0 as octal", n)
+		note = fmt.Sprintf("is read as decimal %d; Apache ZooKeeper reads most numbers that begin with 0 as octal", n)
 	}
 	return n, "", note
 }

@@ -61,7 +61,8 @@ func securePortTable() []section {
 			bind: func(c *Config) any { return &c.Secure.EarlyDrop },
 			doc:  "A member that is not serving closes connections to the TLS port before their handshake."},
 		{key: "ssl.authProvider", def: "x509", empty: "it names no scheme", bind: func(c *Config) any { return &c.X509.Provider },
-			doc: "Scheme of client certificates. Any other is a Java class, and a server with TLS for clients then refuses to start."},
+			doc: "Authentication scheme for client certificates. With client TLS enabled, " +
+				"the server refuses to start with any value but `x509`, because it cannot load Java classes."},
 		{key: "X509AuthenticationProvider.superUser", bind: func(c *Config) any { return &c.X509.SuperUser },
 			doc: "The `x509` identity that bypasses all ACL checks."},
 		{key: certID + "Type", def: "SDN", check: anyCase("SDN", "SAN"), empty: "the subject is the identity",
@@ -69,15 +70,16 @@ func securePortTable() []section {
 			doc:  "The `x509` identity is the subject (`SDN`), or comes from a subject alternative name (`SAN`)."},
 		{key: certID + "SanMatchType", kind: number, oneOf: []string{"1", "2", "6", "7"},
 			bind: func(c *Config) any { return &c.X509.SANType },
-			doc:  "Type of that name: 1 is email, 2 DNS, 6 URI, 7 IP."},
+			doc:  "Type of the subject alternative name to use: 1 is email, 2 DNS, 6 URI, 7 IP."},
 		{key: certID + "SanMatchRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANMatch },
 			doc: "Go regular expression that selects the subject alternative name. Unless exactly one matches, " +
 				"the subject is the identity."},
 		{key: certID + "SanExtractRegex", def: ".*", check: checkRegexp, bind: func(c *Config) any { return &c.X509.SANExtract },
-			doc: "Regular expression that extracts the identity from that name. If it does not match, " +
-				"the subject is the identity."},
+			doc: "Regular expression that extracts the identity from the selected subject alternative name. " +
+				"If it does not match, the subject is the identity."},
 		{key: certID + "SanExtractMatcherGroupIndex", kind: number, def: "0", bind: func(c *Config) any { return &c.X509.SANGroup },
-			doc: "The group of that expression which is the identity; 0 is the whole match."},
+			doc: "The capture group of the extraction regular expression that contains the identity; " +
+				"0 is the whole match."},
 	}}}
 }
 

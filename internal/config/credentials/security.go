@@ -53,7 +53,8 @@ type MemberLogin interface {
 }
 
 // errNoSecurity ends the start of a server whose settings need Options.Security. Only a test can see it.
-var errNoSecurity = errors.New("TLS and SASL are not linked in: pass the option Enable of package paddock/zktest/secure")
+var errNoSecurity = errors.New("TLS and SASL are not linked in: import paddock/zktest/secure, " +
+	"and pass its Enable option when you start the test server")
 
 // NoSecurity fails where a setting is used, so no list of such settings can be incomplete.
 type NoSecurity struct{}
