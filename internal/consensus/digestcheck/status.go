@@ -39,10 +39,10 @@ func (s Status) WithGapBefore(z proto.Zxid) Status {
 func (s Status) SuspectsGap() bool { return s.Differs && s.BroughtAlong && s.Epoch == 0 && s.Zxid > 0 }
 
 // AdviceGap tells the operator what to do while Status.SuspectsGap is true for this server or for a voter that it needs.
-const AdviceGap = "Start all voters, and do not wipe any. A healthy voter can lead only if it has the latest writes. " +
-	"Otherwise, restore the missing transaction log on an affected server and restart that server, " +
-	"or accept the loss by restarting it with digest.enforce=false. If no healthy voter appears within syncLimit, " +
-	"a majority that is missing the log will serve incomplete data. " +
+const AdviceGap = "Start all voters, and do not wipe any. A voter with intact logs can lead only if it has the " +
+	"latest writes. If none has them, restore the missing transaction log on an affected server and restart that " +
+	"server, or accept the loss by restarting it with digest.enforce=false. If no voter with intact logs appears " +
+	"within syncLimit, a majority that is missing the log will serve incomplete data. " +
 	"See docs/operate/ensembles.md#a-missing-transaction-log"
 
 // A claim is what speaks for a server's tree. A greater claim is a better one.

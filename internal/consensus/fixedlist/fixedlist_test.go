@@ -131,11 +131,11 @@ func TestElectedLeader(t *testing.T) {
 	}{
 		{name: "the list is unchanged", list: three, lastServed: three, joined: ids{3, 1}},
 		{name: "the first start", list: three, joined: ids{3, 1}},
-		{name: "a list of one on Apache's data", list: ids{3}, joined: ids{3}, delay: "have up to 3s"},
+		{name: "a list of one on Apache's data", list: ids{3}, joined: ids{3}, delay: "up to 3s for"},
 		{name: "nobody has called that server", list: ids{3}, joined: ids{3}, waited: 3 * time.Second},
 		{name: "most of the last voters have joined", list: five, lastServed: three, joined: ids{3, 1, 4}},
 		{name: "they say nothing", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: time.Hour, delay: "the servers [1 2] may have writes"},
-		{name: "the removed voters say nothing", list: ids{3, 4}, lastServed: five, joined: ids{3, 4}, delay: "have up to 10s"},
+		{name: "the removed voters say nothing", list: ids{3, 4}, lastServed: five, joined: ids{3, 4}, delay: "10s to join"},
 		{name: "they stay silent", list: ids{3, 4}, lastServed: five, joined: ids{3, 4}, waited: patience},
 		{name: "a listed voter is late", list: three, lastServed: five, joined: ids{3, 1}, waited: time.Hour, delay: "the servers [2] may have writes"},
 		{name: "one half has joined", list: ids{3, 4}, lastServed: ids{1, 2, 3, 4}, joined: ids{3, 4}, reports: []Report{looks(4, five[:4], 0)}},
@@ -148,7 +148,7 @@ func TestElectedLeader(t *testing.T) {
 			reports: []Report{looks(1, three, -1), looks(2, ids{1, 2, 4}, -1)}},
 		{name: "a majority stays away", list: five, lastServed: three, joined: ids{3, 4, 5}, waited: patience,
 			reports: []Report{looks(1, three, 0), looks(2, three, 0)}, delay: "their own leader"},
-		{name: "a follower knows of a later membership", list: three, lastServed: three, joined: ids{3, 1}, reports: []Report{looks(2, five, 1)}, delay: "have up to 10s"},
+		{name: "a follower knows of a later membership", list: three, lastServed: three, joined: ids{3, 1}, reports: []Report{looks(2, five, 1)}, delay: "10s to join"},
 	} {
 		delay := viewAt(0, c.list, c.lastServed, c.reports...).Delay(Waited{c.waited, c.waited}, func(id int64) bool { return slices.Contains(c.joined, id) })
 		if (delay == "") != (c.delay == "") || !strings.Contains(delay, c.delay) {
@@ -261,7 +261,9 @@ func TestEditedWeights(t *testing.T) {
 		objection, delay string
 	}{
 		{name: "equal weights", list: heavy(3), lastServed: heavy(3), reports: []Report{servedWith(heavy(3), looks(1, three, 0))}},
-		{name: "the old voters say nothing", list: heavy(3), delay: "[1 2 3] weighted [1:[1:1 2:1 3:3]], so a majority of the previous voters [1 2 3] have up to"},
+		{name: "the old voters say nothing", list: heavy(3),
+			delay: "[1 2 3] weighted [1:[1:1 2:1 3:3]], " +
+				"and this server is giving a majority of the previous voters [1 2 3] up to"},
 		{name: "the old voters have a leader", list: heavy(3), reports: []Report{leads(1, three, 1, 2)}, objection: "server 1 is the leader"},
 		{name: "the heavy server leads alone", list: heavy(3), lastServed: heavy(1), reports: []Report{servedWith(heavy(1), leads(1, three, 1))}, objection: "server 1 is the leader"},
 		{name: "the heavy server has the last write", lastServed: heavy(1),

@@ -193,7 +193,7 @@ func (v View) Objection(candidate quorum.Position) string {
 			"Start a configured voter that has that data, or run this server with the old server list until it has caught up",
 			ahead, v.lastText(), v.ownText())
 		if !v.hasData() {
-			why += ". If that data is permanently lost, restart the empty servers"
+			why += ". If that data is permanently lost, restart the empty servers to continue without it"
 		}
 		return why
 	}
@@ -321,7 +321,8 @@ type Waited struct {
 // have come to follow it, and includes the leader.
 func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 	if v.aloneWithoutRecord() && waited.Listened < v.opt.ReportLife() {
-		return fmt.Sprintf("only this server is configured, so any previous voters have up to %v to connect", v.opt.ReportLife())
+		return fmt.Sprintf("only this server is configured, "+
+			"so it is waiting up to %v for any previous voters to connect before it leads alone", v.opt.ReportLife())
 	}
 	var (
 		former    = v.Former()
@@ -340,7 +341,8 @@ func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 			"and this server is waiting for the running servers among the previous voters %v to join",
 			v.ownText(), v.lastText())
 	case v.MustResign(waited, joined):
-		return fmt.Sprintf("this server is missing from a voter's server list, so one of the servers %v must become the leader", v.Heirs())
+		return fmt.Sprintf("this server is missing from another voter's server list and cannot lead that voter, "+
+			"so one of the servers %v must become the leader", v.Heirs())
 	case former.Support(isLevel) != Forced:
 		return ""
 	}
@@ -356,7 +358,8 @@ func (v View) Delay(waited Waited, joined func(sid int64) bool) string {
 	case waited.Listened < v.opt.Patience:
 		// A voter that is being restarted may have the only copy of a write, and a leader that this
 		// list leaves out needs time to call.
-		return fmt.Sprintf("the configured voters are %v, so a majority of the previous voters %v have up to %v to join", v.ownText(), v.lastText(), v.opt.Patience)
+		return fmt.Sprintf("the configured voters are %v, and this server is giving a majority of the previous "+
+			"voters %v up to %v to join before it continues without them", v.ownText(), v.lastText(), v.opt.Patience)
 	}
 	return ""
 }

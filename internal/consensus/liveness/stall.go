@@ -109,7 +109,8 @@ func (d *Detector) Retreat(v View, leads, needed bool) (why string) {
 	case v.Role == Looking:
 		return ""
 	case d.Health.Busy && v.Now >= s.busySince+d.SyncLimit:
-		return fmt.Sprintf("this server has read nothing for %s, because it is behind in logging or applying transactions", d.SyncLimit)
+		return fmt.Sprintf("this server has read nothing from its peers for %s, "+
+			"because it is behind in logging or applying transactions", d.SyncLimit)
 	case !d.Health.Stalled:
 		return ""
 	case v.serves() && outpaced && !needed:

@@ -32,7 +32,8 @@ func (p *port) handshake(ctx context.Context, raw net.Conn, host string, timeout
 	open := p.removeStranger(raw)
 	if !open && err == nil {
 		raw.Close()
-		return nil, errors.New("too many connections have not identified themselves, or the port has been closed")
+		return nil, errors.New("dropped a peer connection during its handshake: too many handshakes are pending, " +
+			"or the listener is shutting down")
 	}
 	return c, err
 }

@@ -90,7 +90,8 @@ func answerIdentity(o *opening, self Identity) error {
 		return errors.New("the peer expected a different server ID at this address")
 	case token != self.Token:
 		o.Write(self.denial()) // the connection ends either way
-		return errors.New("the peer expected a different process with this server's ID at this address")
+		return errors.New("the peer expected a different process with this server's ID at this address: " +
+			"this server has restarted, or two servers have the same myid")
 	}
 	if _, err := o.Write(self.answer()); err != nil {
 		return err

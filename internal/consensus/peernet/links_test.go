@@ -258,7 +258,7 @@ func TestMalformedPacketsEndTheLink(t *testing.T) {
 		why   string
 	}{
 		{Encode(proposal(1, 5001)), "a packet of type 2 with 5001 bytes of data; at most 5000 are accepted"},
-		{unhex(t, "00000002 0000000000000001 ffffffff 7fffffff"), "2147483647 identities"},
+		{unhex(t, "00000002 0000000000000001 ffffffff 7fffffff"), "2147483647 auth IDs"},
 		{unhex(t, "00000002 0000"), "in the middle of a packet"},
 	} {
 		n := len(leader.snapshot())

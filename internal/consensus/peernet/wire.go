@@ -112,7 +112,8 @@ func (c *splitter) next(b []byte) (n, need int, err error) {
 		// A negative count other than -1 reads as none, as jute has it.
 		k := int(int32(binary.BigEndian.Uint32(b[c.off:])))
 		if k > c.max/smallestAuth {
-			return 0, 0, fmt.Errorf("a packet of type %d with %d identities; at most %d are accepted", c.kind(b), k, c.max/smallestAuth)
+			return 0, 0, fmt.Errorf("a packet of type %d with %d auth IDs; at most %d are accepted",
+				c.kind(b), k, c.max/smallestAuth)
 		}
 		c.off += 4
 		c.auth, c.texts = c.off, 2*max(k, 0)

@@ -28,7 +28,8 @@ func (c *Config) Against(other *Config) []string {
 	}
 	for _, m := range c.Members {
 		if id := c.swapped(other, m); id >= 0 {
-			out = append(out, fmt.Sprintf("server.%d there has the address of server.%d here", m.ID, id))
+			out = append(out, fmt.Sprintf("its server.%d line has the address that this server lists for server.%d",
+				m.ID, id))
 		}
 	}
 	if len(out) == 0 && !c.sameWeights(other) {

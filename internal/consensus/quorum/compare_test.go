@@ -34,7 +34,8 @@ func TestAgainst(t *testing.T) {
 		{"one observes there", three, list(line(1, "a"), line(2, "b")+":observer", line(3, "c")), "server.2 is an observer there, not here"},
 		{"one observes here", list(line(1, "a"), line(2, "b")+":observer", line(3, "c")), three, "server.2 is an observer here, not there"},
 		{"two are exchanged", three, list(line(1, "b"), line(2, "a"), line(3, "c")),
-			"server.1 there has the address of server.2 here; server.2 there has the address of server.1 here"},
+			"its server.1 line has the address that this server lists for server.2; " +
+				"its server.2 line has the address that this server lists for server.1"},
 		{"groups", three, list(line(1, "a"), line(2, "b"), line(3, "c"), "group.1=1:2:3"), "the groups or weights differ"},
 		{"weights", list(line(1, "a"), line(2, "b"), line(3, "c"), "group.1=1:2:3"), list(line(1, "a"), line(2, "b"), line(3, "c"), "group.1=1:2:3", "weight.1=2"),
 			"the groups or weights differ"},

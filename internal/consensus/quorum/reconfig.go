@@ -55,7 +55,8 @@ func Next(committed, seen *Config, ask Ask, minVoters int, synced func(id int64)
 		return nil, err
 	}
 	if n := len(next.Voters()); n < minVoters {
-		return nil, fmt.Errorf("%w: %d participants, at least %d", ErrBadMembers, n, minVoters)
+		return nil, fmt.Errorf("%w: the new configuration has %d participants, but needs at least %d",
+			ErrBadMembers, n, minVoters)
 	}
 	if !next.Quorum(synced) {
 		return nil, ErrNoQuorum

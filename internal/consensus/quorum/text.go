@@ -205,7 +205,8 @@ func (c *Config) CheckGroups() []*GroupError {
 			}
 			groupOf[id] = g
 			if _, weighs := c.Weights[id]; !weighs && !c.IsVoter(id) {
-				faults = append(faults, &GroupError{id, g, "is not a participant and has no weight line"})
+				faults = append(faults, &GroupError{id, g,
+					"is not a participant and has no weight line, so it cannot be in a group"})
 			}
 		}
 	}

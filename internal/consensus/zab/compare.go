@@ -21,12 +21,14 @@ func (p *Peer) compare(ev Notified) {
 		if diff := p.committed.Against(c); len(diff) > 0 {
 			p.warnOnce(fmt.Sprintf("server %d is configured with different members than this server: "+
 				"they may ignore each other's votes, and one may be unable to join. "+
-				"Unless they already have separate leaders, give both the same server.N lines", ev.From), "difference", strings.Join(diff, "; "))
+				`If they already have separate leaders, run "paddock doctor" first. Otherwise, `+
+				"give both the same server.N lines", ev.From), "difference", strings.Join(diff, "; "))
 		}
 	}
 	// A reconfig may name another leader while this one still leads.
 	if leader := ev.Note.Leader; ev.Note.State == proto.Leading && leader != ev.From && p.committed.Version == 0 {
-		p.warnOnce(fmt.Sprintf("the address of server %d is in use by server %d: correct that server's myid, or the server.N lines here", ev.From, leader))
+		p.warnOnce(fmt.Sprintf("the address of server %d is in use by server %d: "+
+			"correct myid on the server at that address, or the server.N lines here", ev.From, leader))
 	}
 }
 

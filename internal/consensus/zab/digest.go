@@ -158,8 +158,10 @@ func (d *digestCheck) heardAbstainer(sid int64, data quorum.Position) {
 		return
 	}
 	d.bestAbstainer = data
-	p.line(true, "this server has no data, and a voter has a digest mismatch, so it votes only for a server that has all of that voter's transactions. "+
-		"If no leader is elected, see docs/operate/ensembles.md#inconsistent-data-digest-mismatch. If that voter is permanently lost or was wiped, restart this server",
+	p.line(true, "this server has no data, and a voter has a digest mismatch, so to avoid losing writes this server "+
+		"votes only for a candidate that has all of that voter's transactions. If no leader is elected, "+
+		"see docs/operate/ensembles.md#inconsistent-data-digest-mismatch. "+
+		"If that voter is permanently lost or was wiped, restart this server",
 		"sid", sid, "epoch", data.Epoch, "zxid", proto.Zxid(data.Zxid))
 }
 
@@ -224,7 +226,8 @@ func (d *digestCheck) act() time.Duration {
 	case digestcheck.StepDown:
 		p.look("digest mismatch between this leader and most members")
 	case digestcheck.Stand:
-		p.line(true, "running for leader despite a digest mismatch: too few voters have better data")
+		p.line(true, "running for leader despite a digest mismatch: "+
+			"the voters with more reliable data are too few to form a quorum")
 		if p.election.looking {
 			p.election.begin(p.now, p.ownVote())
 			p.elected()

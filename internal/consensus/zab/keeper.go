@@ -58,7 +58,7 @@ func (p *Peer) decideKeeper() {
 // becomes the leader while one of them is down.
 func (p *Peer) followKeeper(offered bool) {
 	if !offered {
-		p.offerKeeper("the leader does not know that every voter has keeper.features")
+		p.offerKeeper("the leader has not confirmed that keeper.features is enabled on every voter")
 		return
 	}
 	for _, id := range p.committed.Voters() {
