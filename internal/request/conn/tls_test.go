@@ -70,7 +70,7 @@ func TestFaultsOfTLS(t *testing.T) {
 			"in the middle of its TLS handshake", 1, 0},
 		{"a plain client", func(_ *testing.T, nc net.Conn) { nc.Write(connectFrame) }, "does not speak TLS", 1, 0},
 		{"a plain word", func(_ *testing.T, nc net.Conn) { nc.Write([]byte("ruok")) }, "does not speak TLS", 1, 0},
-		{"no certificate", showing(tls.Certificate{}), "provide a certificate: it has none, or", 1, 0},
+		{"no certificate", showing(tls.Certificate{}), "provide a certificate: the peer has no certificate, or", 1, 0},
 		{"another authority", showing(certtest.NewCA(t).Issue("stranger").TLS()), "unknown authority", 1, 1},
 		{"a long chain", showing(long), "longer than 64 KiB", 1, 0},
 		{"renegotiation", renegotiate, "asks for TLS renegotiation", 0, 0},

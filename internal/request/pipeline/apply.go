@@ -29,7 +29,7 @@ func (p *Pipeline) Commit(batch []Entry) (err error) {
 		it := item{own: p.flight.take(e.Zxid)}
 		if it.own == nil {
 			if it.txn, err = proto.AliasTxn(e.Data); err == nil && it.txn.Zxid != e.Zxid {
-				err = fmt.Errorf("its header says %s", it.txn.Zxid)
+				err = fmt.Errorf("the transaction header has a different zxid, %s", it.txn.Zxid)
 			}
 			if err != nil {
 				err = fmt.Errorf("committed transaction %s: %w", e.Zxid, err)

@@ -100,7 +100,7 @@ func (c *Client) saslStep(token []byte) ([]byte, error) {
 	case opt.SASL.NewServer == nil:
 		return nil, nil
 	case l.ended:
-		return nil, errors.New("the exchange has already ended")
+		return nil, errors.New("SASL authentication has already ended on this connection")
 	case l.exchange == nil:
 		l.exchange = opt.SASL.NewServer()
 	}

@@ -108,7 +108,8 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	// A follower may apply a transaction before its leader does, so compare with the last proposal.
 	if l, leads := p.role().(*leader); leads && seen > l.preparer.Last() {
 		c.RecordRefusal(usage.AheadOfLeader, why)
-		return false, why + ": data may be lost, so check the data first, before you restart the client"
+		return false, why + ": data may be lost, so check for a wiped dataDir or a restore before you " +
+			"restart the client"
 	}
 	c.RecordRefusal(usage.AheadOfFollower, why)
 	return false, why + ": it must try another server"

@@ -54,7 +54,8 @@ func (p *Pipeline) OfferKeeper(on bool) {
 		}
 	}
 	if closed > 0 { // one line, since those of single connections may be left out
-		p.opt.Logger.Warn("connections that use Keeper's operations are closed: not every voter can serve them any more", "connections", closed)
+		p.opt.Logger.Warn("closed the connections that use ClickHouse Keeper operations: "+
+			"keeper.features is no longer confirmed on every voter", "connections", closed)
 	}
 }
 

@@ -159,7 +159,7 @@ func (m *Memory) CountConnection(bytes int64) { m.connections.Add(bytes) }
 const (
 	whyNoSession    = "memory.dataLimit leaves no room for another session"
 	whyManySessions = "memory.dataLimit leaves no room for another session from this host, " +
-		"whose session count has grown"
+		"which has recently opened many sessions"
 	whyNoWatches = "memory.dataLimit leaves no room for its watches"
 )
 

@@ -50,7 +50,7 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 func (p *Pipeline) changeRelay() {
 	for _, c := range p.clients.all() {
 		if _, forwarded := c.queue.unansweredWrite(); forwarded || !c.session.Local() {
-			c.drop("this observer has connected to a follower anew")
+			c.drop("this observer has reconnected to an observer master, so the client must reconnect")
 		}
 	}
 	p.sessions.Each(func(s *session.Session) {

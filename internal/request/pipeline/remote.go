@@ -65,7 +65,8 @@ func (p *Pipeline) decodeRemote(q *Asked) *request {
 		r.refusal = r.decode(&p.opt)
 	}
 	if r.refusal != proto.OK {
-		p.opt.Logger.Warn("a learner's request is declined", "from", q.From, "session", proto.SessionID(q.Session), "op", q.Op, "why", r.refusal)
+		p.opt.Logger.Warn("rejected an invalid or unsupported request forwarded by a follower or observer",
+			"from", q.From, "session", proto.SessionID(q.Session), "op", q.Op, "why", r.refusal)
 		r.write.Refusal = r.refusal
 	}
 	return r

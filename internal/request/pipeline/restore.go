@@ -47,7 +47,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 		case c.watches.Len() > 0:
 			c.drop("it has watches that may have missed events: " + why)
 		case c.out.Stats().LastZxid > last:
-			c.drop("it has seen zxids after " + last.String() + ": " + why)
+			c.drop("the client has seen zxids after this server's last zxid " + last.String() + ": " + why)
 		}
 	}
 	p.refuseOpening(why, wasSent)
