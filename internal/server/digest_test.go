@@ -223,7 +223,7 @@ func TestEmptyVoterWaitsForTheWritesOfADivergedMember(t *testing.T) {
 			c.must(os.Remove(c.Server(empty).ConfigFile())) // or the member would keep its former settings
 			c.Start(empty, behind)
 			c.wantNoLeader(odd, behind, empty)
-			hasVote := len(c.Server(empty).Log.Lines("so it votes only for")) > 0
+			hasVote := len(c.Server(empty).Log.Lines("this server votes only for a candidate")) > 0
 			if hasVote != (autocreate == "true") {
 				t.Errorf("the empty server has a vote: %v", hasVote)
 			}

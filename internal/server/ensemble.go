@@ -138,7 +138,7 @@ func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.
 		opt.EmptyWait = opts.BesideFiles
 	} else if start.Action == datadir.Wait {
 		opt.Logger.Warn(start.Problem+". "+start.Remedy, "file", start.File)
-		opt.EmptyWait = fmt.Sprintf("%s. %s. The file's name is %s, and it lies beside the log's version-2",
+		opt.EmptyWait = fmt.Sprintf("%s. %s. The file %s belongs in dataLogDir, or in dataDir if dataLogDir is not set",
 			start.Problem, start.Remedy, filepath.Base(start.File))
 	}
 	dynamic := config.NewDynamic(cfg, s.store.Watcher().Wrap(cmp.Or(opts.ConfigFS, opts.FS, vfs.OS)))

@@ -141,7 +141,7 @@ func TestKeeperNeedsEveryVoter(t *testing.T) {
 		c.Start(3)
 		for i, sid := range []int{1, 2, 4} {
 			c.closed(relying[i])
-			c.said(sid, "not every voter can serve them any more")
+			c.said(sid, "no longer confirmed on every voter")
 			if _, offered := c.discover(sid); offered {
 				t.Errorf("server %d goes on offering", sid)
 			}

@@ -59,7 +59,8 @@ func (s *Server) MayRestore() error {
 	case h.Leader == 0:
 		return ensemble.ErrNotLeader
 	default:
-		return fmt.Errorf("%w: send the snapshot to server %d, which restores all members", ensemble.ErrNotLeader, h.Leader)
+		return fmt.Errorf("%w: send the snapshot to server %d, the leader, which restores the data on all members",
+			ensemble.ErrNotLeader, h.Leader)
 	}
 }
 

@@ -272,8 +272,8 @@ func (s *Server) noteFormerMember() error {
 	was, err := s.store.StartAlone(dir)
 	if was && err == nil {
 		s.log.Warn("this server was a member of an ensemble and is now running standalone, "+
-			"without the ensemble's later writes: if the ensemble continues without this server's writes, "+
-			"this server will refuse to rejoin until one side is wiped. To stay standalone, remove its epoch files",
+			"so it no longer receives the ensemble's writes. If it accepts writes while the ensemble continues, "+
+			"it will refuse to rejoin until one side is wiped. To stay standalone, remove its epoch files",
 			"dir", datadir.Files(s.cfg.DataDir), "files", storage.CurrentEpoch+" "+storage.AcceptedEpoch)
 	}
 	return err

@@ -113,7 +113,7 @@ func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
 		c.staysOut(1, wasReplaced)
 		c.kill(survivors...)
 		c.Start(2)
-		c.said(2, "server 1 has the same lineage, and reports that a recovery replaced it")
+		c.said(2, "server 1 has the same lineage (cluster ID), and reports that a recovery replaced their ensemble")
 		if log := c.Server(2).Log.String(); strings.Contains(log, "has a different lineage") {
 			t.Error(log)
 		}
@@ -203,7 +203,7 @@ func TestEmptyServerWithoutAVoteSaysHowToJoinARecovery(t *testing.T) {
 		c.must(os.WriteFile(file, append(text, "db.autocreate=false\n"...), 0o600))
 		c.goOn(4)
 		c.wantNoLeader(survivors...)
-		c.gives(5, "keep the survivors running, create the file initialize and restart it")
+		c.gives(5, "keep the survivors running, create the file initialize and restart this server")
 
 		c.Kill(5)
 		c.must(os.WriteFile(filepath.Join(c.data(5), "initialize"), nil, 0o600))
@@ -219,7 +219,8 @@ func TestRepeatedRecoveryWarnsOfARehearsal(t *testing.T) {
 		c.goOn(survivors...)
 		c.create(c.connect(5), "/rehearsed")
 		c.kill(survivors...)
-		want := regexp.MustCompile(`^warning: if the earlier recovery was a rehearsal, .* wipe .* of \d{4}-\d\d-\d\dT.*\n` +
+		want := regexp.MustCompile(`^warning: if the earlier recovery was a rehearsal, .* wipe .* ` +
+			`written at \d{4}-\d\d-\d\dT.*\n` +
 			`This server has already recovered without the servers \[1 2 3\]\. Nothing was changed\.$`)
 		for _, dryRun := range []bool{true, false} {
 			if got := c.tryRecover(5, "1,2,3", dryRun); !want.MatchString(got) {

@@ -503,7 +503,7 @@ func TestMinorityBeginsAHistoryOfItsOwn(t *testing.T) {
 		c.kill(lostSite...)
 		c.goOn()
 		c.create(c.connect(4), "/outage")
-		c.said(c.Leader(), "starting a new lineage without a majority")
+		c.said(c.Leader(), "starting a new lineage (cluster ID) without a majority")
 
 		c.kill(survivors...) // or the returning servers would wait for an operator
 		c.Start(lostSite...)

@@ -44,7 +44,8 @@ func (a *Admin) replacedMetrics() []Metric {
 	}
 	return []Metric{
 		flag("paddock_tree_differs", h.Shut || h.DigestStatus.Differs, "there is a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) with the leader").alertIf("it stays 1"),
-		flag("paddock_tree_copied", h.DigestStatus.Copied, "the server has resynced after a digest mismatch; it refuses to join after another").alertIf("it is 1"),
+		flag("paddock_tree_copied", h.DigestStatus.Copied, "the server has resynced after a digest mismatch; "+
+			"after a second mismatch, it refuses to join").alertIf("it is 1"),
 		gauge("paddock_replaced_histories", len(a.replaced()), "[copies of committed data](../data/storage.md#replaced-data) that the server replaced in the last day and still keeps").
 			alertIf("it rises without a restore"),
 	}

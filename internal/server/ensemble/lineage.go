@@ -158,7 +158,8 @@ func (d *describer) describe() (pause time.Duration) {
 	d.epoch, d.described = epoch, eldest
 	d.disk.then(func() {
 		if err := d.opt.Store.DescribeTree(eldest); err != nil {
-			d.log.Warn("failed to update the lineage file, so the next start will compare this server's data with its peers'", "err", err)
+			d.log.Warn("failed to update the lineage (cluster ID) file, "+
+				"so the next start will compare this server's data with its peers'", "err", err)
 		}
 	})
 	if sameEpoch && before.Zxid != 0 {

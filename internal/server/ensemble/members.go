@@ -63,13 +63,15 @@ func (d *Driver) KeepMembers(ctx context.Context, k Keep) (before, after *quorum
 		case next == nil:
 			return before, committed, nil
 		case surplus && unknown: // probably a typing error for the one that would be removed
-			return nil, nil, fmt.Errorf("%w: %v names a server that the leader does not know", ErrMembersStay, ids)
+			return nil, nil, fmt.Errorf("%w: the list %v includes a server ID that the leader does not know: "+
+				"check for a typo", ErrMembersStay, ids)
 		case committed.Version == 0:
 			return nil, nil, fmt.Errorf("%w before every voter runs this version with members.managed", ErrMembersStay)
 		case h.LineageStatus.Fixed != 0:
 			return nil, nil, fmt.Errorf("%w while server %d has static membership: run this version with members.managed there, or stop it", ErrMembersStay, h.LineageStatus.Fixed)
 		case h.LineageStatus.NoDowngradeGuard != 0 && next != committed:
-			return nil, nil, fmt.Errorf("%w while server %d cannot replace its file myid: see its log, or stop it", ErrMembersStay, h.LineageStatus.NoDowngradeGuard)
+			return nil, nil, fmt.Errorf("%w while server %d cannot write the downgrade guard to its myid file: "+
+				"see its log, or stop it", ErrMembersStay, h.LineageStatus.NoDowngradeGuard)
 		case k.DryRun:
 			return before, next, nil
 		default:

@@ -65,7 +65,8 @@ const touchBytes = 8 + 4
 
 func parseTouches(b []byte) ([]pipeline.Touch, error) {
 	if len(b)%touchBytes != 0 {
-		return nil, fmt.Errorf("it sent a PING with a table of %d bytes", len(b))
+		return nil, fmt.Errorf("the peer sent a malformed PING: its session table has an invalid length of %d bytes",
+			len(b))
 	}
 	out := make([]pipeline.Touch, 0, len(b)/touchBytes)
 	for ; len(b) > 0; b = b[touchBytes:] {

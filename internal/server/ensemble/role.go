@@ -107,7 +107,10 @@ func (r *role) setLineageStatus(s *zab.LineageStatus) {
 	n, was := r.node, r.LineageStatus()
 	n.lineageStatus.Store(s)
 	if s.Replaced() && !was.Replaced() { // an answer to a ping would tell a client that it still holds its locks
-		n.applier.then(0, func() { n.opt.Pipeline.Disconnect("a recovery has replaced this server's ensemble") })
+		n.applier.then(0, func() {
+			n.opt.Pipeline.Disconnect("a recovery has replaced this server's ensemble: " +
+				"other servers now run as a new ensemble without it")
+		})
 	}
 	if s.Rival != was.Rival && s.Rival != "" {
 		n.log.Error("a second ensemble serves beside this one (split brain): " + s.Rival + ". " + zab.RivalRemedy)

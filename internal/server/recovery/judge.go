@@ -78,8 +78,9 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 	case slices.ContainsFunc(leftOut, mayReturn):
 		ids, _ := json.Marshal(leftOut) // numbers cannot fail
 		return reply{answer, fmt.Sprintf("ZOO_SERVERS omits the voters %s. If they are only stopped or partitioned, "+
-			"their writes would be lost, and they could cause a split brain. List and start them, "+
-			"without data if necessary. Or confirm that their volumes are gone, and add --gone=%s", ids, bytes.Trim(ids, "[]"))}
+			"their writes would be lost, and they could cause a split brain. Add them to ZOO_SERVERS and start them, "+
+			"with empty volumes if necessary. Or confirm that their volumes are gone, and add --gone=%s",
+			ids, bytes.Trim(ids, "[]"))}
 	case mail.DryRun:
 		data := fmt.Sprintf("the newest surviving data. This server's data ends at %s; writes that only the lost servers had are discarded", h.LineageStatus.Last)
 		if mail.Backup {
@@ -88,7 +89,8 @@ func judge(mail datadir.Mail, cfg *config.Config, h ensemble.Health, leaderless 
 		if mail.Backup && h.LineageStatus.MayHaveData != 0 {
 			data += ". It would first wait, since " + mayHaveData(h.LineageStatus.MayHaveData)
 		}
-		return reply{plan, fmt.Sprintf("would continue with the voters %v instead of %v, and with %s", desired.List.Voters(), h.Membership.Voters(), data)}
+		return reply{plan, fmt.Sprintf("would continue with the voters %v instead of %v, using %s",
+			desired.List.Voters(), h.Membership.Voters(), data)}
 	case mail.Backup && h.LineageStatus.MayHaveData != 0:
 		why := mayHaveData(h.LineageStatus.MayHaveData)
 		if mail.Waits != why {

@@ -84,7 +84,8 @@ func exchange(ctx context.Context, box datadir.Mailbox, r datadir.Request, resto
 	refusal, plan, err := box.Result()
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("another run of this command has taken over: %w", err)
+		return "", fmt.Errorf("the result is unknown, "+
+			"because another run of this command has replaced this request: %w", err)
 	case refusal != "":
 		return "", fmt.Errorf("nothing was changed: %s", refusal)
 	}

@@ -70,8 +70,8 @@ func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, fi
 	}
 	if s.hasRecoveredFrom(gone) {
 		warn("if the earlier recovery was a rehearsal, and another survivor has the real data, " +
-			"back up and wipe this server before you start it. " +
-			"Rehearsal data can win the election, and the other survivors then discard every write since. " +
+			"back up and wipe this server before you start it. Rehearsal data can win the election, " +
+			"and the other survivors then discard every write made since the rehearsal. " +
 			s.describe(s.former))
 		return fmt.Sprintf("This server has already recovered without the servers %v. Nothing was changed.", gone.ids()), nil
 	}
@@ -151,7 +151,8 @@ func (s *survivor) check(gone Gone) (former *quorum.Config, err error) {
 		text, steps := s.note.ReplacedBy.Explain(s.note.Card(s.last, s.epoch), false)
 		return nil, fmt.Errorf("%s. %s", text, strings.Join(steps, " "))
 	case !s.note.Served:
-		return nil, fmt.Errorf("this server has %s, which starts a new lineage anyway. Start it without this command", s.note.Origin)
+		return nil, fmt.Errorf("this server has %s, so it will form a new ensemble without a recovery. "+
+			"Start it without this command", s.note.Origin)
 	}
 	former, err = s.formerWith(gone)
 	if err != nil {
@@ -233,10 +234,12 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 	list := listOf(s.cfg)
 	lines := []string{
 		s.describe(former),
-		fmt.Sprintf("The voters %v will continue with the newest data among them, once all of them are running. Later writes are lost, and all sessions expire.", list.Voters()),
+		fmt.Sprintf("The voters %v will continue with the newest data among them, once all of them are running. "+
+			"Writes that none of them has are lost, and all sessions expire.", list.Voters()),
 		"Start the servers that have data before any empty ones, which could otherwise form an empty ensemble.",
 		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it (split brain).", gone.ids()),
-		"To bring them back: back up both sides, move the lost servers' version-2 directories away, have the survivors running as voters, " +
+		"To bring the lost servers back: back up their data and the survivors' data, " +
+			"move the lost servers' version-2 directories away, have the survivors running as voters, " +
 			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",
 	}
 	for _, m := range leftOut(former, list) {

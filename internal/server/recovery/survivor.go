@@ -150,7 +150,7 @@ func (s *survivor) requestNote(former *quorum.Config) lineage.Lineage {
 // describe says where the data ends.
 func (s *survivor) describe(former *quorum.Config) string {
 	when := fmt.Sprintf("%s, %v ago", s.lastTime.UTC().Format(time.RFC3339), time.Since(s.lastTime).Round(time.Second))
-	text := fmt.Sprintf("The last transaction here is %s, of %s.", s.last, when)
+	text := fmt.Sprintf("The last transaction here is %s, written at %s.", s.last, when)
 	if !s.logged {
 		text = fmt.Sprintf("The data here ends at %s, with a snapshot of %s.", s.last, when)
 	}

@@ -59,8 +59,9 @@ func forgetSuccessor(cfg *config.Config, dryRun bool, files vfs.FS) (*lineage.Re
 }
 
 func describeTakeBack(successor *lineage.Replacement) string {
-	return fmt.Sprintf("This server will continue with its own data, without the writes of lineage %s after zxid %s. "+
-		"Keep server %d and the other recovered servers stopped, or wipe them: otherwise they will fence this server again.",
+	return fmt.Sprintf("This server will continue with its own data, without the writes that the recovered ensemble "+
+		"(lineage %s) accepted after zxid %s. Keep server %d and the other recovered servers stopped, or wipe them: "+
+		"otherwise they will fence this server again.",
 		successor.ID, successor.At, successor.Server)
 }
 

@@ -33,8 +33,9 @@ const (
 )
 
 var (
-	errInDoubt   = errors.New("the data in memory may be incomplete, incorrect or from another ensemble")
-	errWiped     = errors.New("the server is stopping and has no snapshot or log, which counts as a deliberate wipe")
+	errInDoubt = errors.New("the data in memory may be incomplete, incorrect or from another ensemble")
+	errWiped   = errors.New("the server is stopping and all snapshots and logs were deleted, " +
+		"so it assumes a deliberate wipe and does not rewrite them")
 	errUnapplied = errors.New("waiting for logged transactions to be committed")
 )
 

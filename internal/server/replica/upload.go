@@ -85,7 +85,8 @@ func (u *upload) read(store *storage.Store, r io.Reader) error {
 		bad.Hint = "nothing was changed"
 	}
 	if !u.fits() { // the reader has taken that for damage
-		return fmt.Errorf("%w: it needs over %d MiB, the present tree has %d MiB, and %d MiB more can be spared; nothing was changed",
+		return fmt.Errorf("%w: the snapshot needs over %d MiB, the current tree uses %d MiB, "+
+			"and only %d MiB more memory is available; nothing was changed",
 			ErrNoMemory, tree.Footprint(u.nodes, u.bytes)>>20, u.held>>20, *u.spare>>20)
 	}
 	if err != nil {
