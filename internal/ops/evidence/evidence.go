@@ -74,7 +74,7 @@ type Finding struct {
 }
 
 // SurvivorInCommon is the Reason of a Finding that rests on Evidence.Survivor.
-const SurvivorInCommon = "both list the same recovered server as a member"
+const SurvivorInCommon = "both ensembles list the same survivor of a recovery as a member"
 
 // Compare weighs the evidence. Transactions come before lineages, since a copy of the disks has the lineage
 // too, and a restore brings znodes from any lineage. A caller collects the cheap kinds first, and more while
@@ -113,7 +113,8 @@ func Compare(e Evidence) Finding {
 }
 
 func (e Evidence) lineages() string {
-	return fmt.Sprintf("the files have the lineage %s, and the server has %s", e.Files.ID, e.Server.ID)
+	return fmt.Sprintf("the data files have the lineage (cluster ID) %s, and the server has %s",
+		e.Files.ID, e.Server.ID)
 }
 
 // ErrOther is in the error of a Finding that is Diverged or Foreign.

@@ -18,13 +18,13 @@ import (
 	"paddock/proto"
 )
 
-var errNotLogged = errors.New("the files lack the server's last transaction")
+var errNotLogged = errors.New("the transaction logs lack the server's last transaction")
 
 // ErrLags means that a member is behind a backup of its own ensemble.
 var ErrLags = errors.New("this server is behind the server that the last backup was taken from")
 
 // ErrNoAddress is the error of an Options.Srvr that does not know the server.
-var ErrNoAddress = errors.New("name its client port with --server")
+var ErrNoAddress = errors.New("specify the server's client address with --server")
 
 // A reach is how far the data of a server goes.
 type reach struct {

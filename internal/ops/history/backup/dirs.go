@@ -24,7 +24,8 @@ var disk = vfs.WithoutDirSync(vfs.OS, func(string, error) {})
 func Claim(dir string) (unlock func(), err error) {
 	abs, _ := filepath.Abs(dir)
 	if isData, _ := vfs.Exists(vfs.OS, filepath.Join(dir, versionDir)); isData || filepath.Base(abs) == versionDir {
-		return nil, fmt.Errorf("%s is a server's directory: the argument names the backup, and --from the server", dir)
+		return nil, fmt.Errorf("%s is a server's directory: pass the backup destination as the argument, "+
+			"and the server's directory with --from", dir)
 	}
 	return claim(dir)
 }

@@ -22,7 +22,8 @@ func (r *run) readBackup(dir string) (*manifest.Manifest, error) {
 	case err != nil:
 		return nil, err
 	case report.Err() != nil:
-		return nil, fmt.Errorf("%w (nothing was added: put a good copy back, or %s)", report.Err(), adviceNewDir)
+		return nil, fmt.Errorf("%w (nothing was added to the backup: "+
+			"replace its missing or corrupt files with intact copies, or %s)", report.Err(), adviceNewDir)
 	case len(report.Unlisted) == 0:
 		return report.Manifest, nil
 	}

@@ -182,6 +182,7 @@ func (r *Restore) post(ctx context.Context, a control.Admin, from *past.Files, u
 }
 
 var advice = map[int]string{
-	http.StatusTooManyRequests:    "another restore is running, or Apache's server has had one within admin.rateLimiterIntervalInMS",
+	http.StatusTooManyRequests: "another restore is running, " +
+		"or (on Apache ZooKeeper) the previous restore was within admin.rateLimiterIntervalInMS",
 	http.StatusServiceUnavailable: "admin.restore.enabled is false",
 }

@@ -103,7 +103,8 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	r.Progress.Start("checking logs", 0, "bytes")
 	if err := s.scan(logs, first, limit); err != nil {
 		if damage, ok := errors.AsType[*storage.CorruptError](err); ok {
-			damage.Hint = "nothing was copied; if a snapshot is newer than this log, --newest begins there"
+			damage.Hint = "nothing was copied; if a snapshot is newer than this log, " +
+				"use --newest to back up from the latest snapshot"
 		}
 		return nil, 0, err
 	}

@@ -65,7 +65,7 @@ func TestArchivedNewestChainIsNotReplaced(t *testing.T) {
 			wantText(r.T, err, "archived")
 		}
 		r.opt.Unattended = false
-		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "a new chain is needed: the object is archived")
+		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "new chain with a full backup: the object is archived")
 		r.runAfter(8*day, "1 2 3 4")
 		r.wantQuestion(2)
 	})
@@ -86,7 +86,7 @@ func TestChainWithOnlyItsSnapshotArchivedIsKept(t *testing.T) {
 	inMemory(t, func(r *rig) {
 		r.runAfter(0, "1")
 		r.archive(r.chains()[0].key("snapshot."))
-		wantText(r.T, r.runAfter(time.Hour, "1 2").Warnings, "a new chain is needed")
+		wantText(r.T, r.runAfter(time.Hour, "1 2").Warnings, "new chain with a full backup")
 		_, err := r.restored("now")
 		must(r.T, err)
 		wantText(r.T, r.runAfter(8*day, "1 2 3").Warnings, "does not remove archived chains")

@@ -53,7 +53,8 @@ func CheckNoHistory(ctx context.Context, name string) error {
 	if err != nil || s.history == "" || len(t.all) == 0 {
 		return nil // the command itself reports a store that fails
 	}
-	return fmt.Errorf("%s selects one backup series, which is read-only. Specify the backup destination, %s",
+	return fmt.Errorf("%s selects one ensemble's backups, and can be used only for reading. "+
+		"Specify the whole backup destination, %s",
 		name, t.top)
 }
 
@@ -118,5 +119,6 @@ func (t *target) choose(name string) (*history, error) {
 	case 1:
 		return found[0], nil
 	}
-	return nil, fmt.Errorf("%s has several chains with the number %s, so give a whole name:%s", t.top, name, describe(found))
+	return nil, fmt.Errorf("%s has several backup chains with the number %s; specify one of these full names:%s",
+		t.top, name, describe(found))
 }

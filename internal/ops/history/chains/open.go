@@ -111,7 +111,8 @@ func (s *Source) chains(ctx context.Context) ([]*chain, error) {
 	}
 	for _, l := range h.replaced {
 		if l.head == nil && !l.archived() {
-			s.warnf("%s is left out: it has lost its manifest, and may have a different lineage", l.newest())
+			s.warnf("skipping the backup chain %s: its manifest is missing, so it may belong to a different ensemble",
+				l.newest())
 		}
 	}
 	return chainsOf(h.lines...), nil
@@ -163,15 +164,15 @@ func (s *Source) Open(ctx context.Context, since, until past.Moment) (*past.File
 }
 
 func (s *Source) warnOfExpiry(c *chain) {
-	s.warnf("%s has partly expired, and is skipped; to read what is left of it, name that chain", c)
+	s.warnf("%s has partly expired, and is skipped; to read what is left of it, specify its path as the backup", c)
 }
 
 // nameEarlier points to the chain before c, for a person who must choose another.
 func (c *chain) nameEarlier(before *chain) string {
 	if c.has(follows + before.name) {
-		return "the chain before it is " + before.String()
+		return "the previous backup chain is " + before.String()
 	}
-	return "the chain before it is " + before.String() + ", but the transaction logs have a gap between the two"
+	return "the previous backup chain is " + before.String() + ", but the transaction logs have a gap between the two"
 }
 
 // inPredecessors returns the files of a chain that has m, and the same history as the last of all, or nil.
@@ -241,7 +242,8 @@ func (s *Source) choose(ctx context.Context, all []*chain, since, until past.Mom
 			continue
 		}
 		if superseded {
-			return 0, fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: name a zxid or a chain", until, c, ended)
+			return 0, fmt.Errorf("%s is ambiguous, because the clock went back between %s and %s: specify a zxid, "+
+				"or the path of one of these backup chains", until, c, ended)
 		}
 		found = i
 		if s.beginsBy(ctx, c, since) {

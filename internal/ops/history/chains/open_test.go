@@ -45,10 +45,11 @@ func TestChoiceOfAChain(t *testing.T) {
 		s, warnings := r.source(), ""
 		s.Warn = func(text string) { warnings += text }
 		s.Open(r.Context(), r.moment("0x50"), r.moment("0x50"))
-		wantText(r.T, warnings, "the chain before it is "+r.chains()[0].String())
+		wantText(r.T, warnings, "the previous backup chain is "+r.chains()[0].String())
 		r.spoil(r.chains()[1], manifest.Name, true)
 		_, err := r.restored("now")
-		wantText(r.T, err, "the chain before it is "+r.chains()[0].String()+", but the transaction logs have a gap")
+		wantText(r.T, err,
+			"the previous backup chain is "+r.chains()[0].String()+", but the transaction logs have a gap")
 		r.wantRestored("0x20", "0x20")
 	})
 }

@@ -135,8 +135,9 @@ func Expired(ctx context.Context, s store.Store, limit time.Time, server func() 
 	if len(t.histories) > 1 {
 		opt, err := server()
 		if err != nil {
-			return nil, fmt.Errorf("%s holds several backup series, "+
-				"and the server's files are needed to determine which one would expire: %w", t.top, err)
+			return nil, fmt.Errorf("%s holds backups of several ensembles, "+
+				"and the server's data files (--from) are needed to determine whose backups would expire: %w",
+				t.top, err)
 		}
 		own, err = t.ownLine(ctx, opt)
 		if err != nil || own == nil {

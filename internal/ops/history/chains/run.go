@@ -142,7 +142,9 @@ func (r *run) add(ctx context.Context, waited bool) error {
 // A restoredError ends a line whose server has got the data of another history. It has the claims of the next line.
 type restoredError struct{ claims []claim }
 
-func (restoredError) Error() string { return "the server was restored from a different lineage" }
+func (restoredError) Error() string {
+	return "the server was restored from a different lineage (cluster ID)"
+}
 
 // continueLine adds to the last chain of own, and begins the next one if that is due or needed.
 func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
@@ -165,12 +167,12 @@ func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
 	restored, isRestored := errors.AsType[restoredError](err)
 	switch {
 	case isRestored:
-		r.warnf("a new chain is needed: %v than that of %s", restored, last)
+		r.warnf("starting a new chain with a full backup: %v than that of %s", restored, last)
 		return r.beginChain(ctx, t, "", notesOf(restored.claims))
 	case isDamage(err) && last.gone(ctx):
 		return fmt.Errorf("%s %w", last, errVanished)
 	case isDamage(err), isArchived(err):
-		r.warnf("a new chain is needed: %v", err)
+		r.warnf("starting a new chain with a full backup: %v", err)
 	case err != nil:
 		return err
 	case time.Since(last.begun).Abs() < r.span():
@@ -219,16 +221,17 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	parent, hasParent := parentIn(claims)
 	switch {
 	case hasParent:
-		r.warnf("a new chain is needed: no transaction log follows on from %s (normal after a restore), "+
-			"so point-in-time restore may have a gap", r.store.Path(parent))
+		r.warnf("starting a new chain with a full backup: "+
+			"no transaction log follows on from %s (normal after a restore), so point-in-time restore may have a gap",
+			r.store.Path(parent))
 	case len(claims) < len(t.unarchived()) && !r.Unattended:
 		return fmt.Errorf("%w: no backup chain in %s can be extended (if the server was restored or wiped, "+
 			"back up to a new destination, or use --keep-for)",
 			backup.ErrOtherHistory, t.top)
 	case isDamage(newest.load(ctx)) && !newest.unfinished(), newest.archived:
-		r.warnf("a new chain is needed: %v", newest.load(ctx))
+		r.warnf("starting a new chain with a full backup: %v", newest.load(ctx))
 	default:
-		r.warnf("a new chain is needed: the server's history matches no backup chain in %s; "+
+		r.warnf("starting a new chain with a full backup: the server's history matches no backup chain in %s; "+
 			"the server was restored or wiped, or belongs to another ensemble", t.top)
 	}
 	return r.beginChain(ctx, t, "", notesOf(claims))

@@ -57,7 +57,7 @@ func describe(histories []*history) string {
 		s := h.summary()
 		fmt.Fprintf(&text, "\n  history=%s begun=%s last_run=%s last=%s chains=%d bytes=%d", s.Name, s.Begun, s.LastRun, s.Last, s.Chains, s.Bytes)
 		if h.last().archived() {
-			text.WriteString(" (archived, so it may belong to the same ensemble)")
+			text.WriteString(" (archived and unreadable, so it may belong to the same ensemble)")
 		}
 	}
 	return text.String()

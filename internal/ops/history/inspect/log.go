@@ -118,7 +118,7 @@ func CompareLogs(ctx context.Context, a, b *past.Files, f *Filter, overlap bool,
 		right.pass(z)
 	}
 	if err = errors.Join(err, left.err, right.err); err == nil && overlap && n == (Tally{}) {
-		err = errors.New("the two have no transactions in common")
+		err = errors.New("the two sets of logs have no transactions in common")
 	}
 	if err == nil && n == (Tally{}) {
 		f.warnOfPath(a)

@@ -147,7 +147,8 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		s.flaw = nil
 	}
 	if files.AcceptLoss && s.shows() > s.From.LastZxid {
-		files.Warnf("no log has the transactions after %s, so the tree may have only a part of those up to %s",
+		files.Warnf("no log has the transactions after %s, "+
+			"so the changes from there up to %s may be only partly applied",
 			s.From.LastZxid, s.shows())
 		s.Zxid = max(s.Zxid, s.shows()) // or a server would use the zxids of these znodes again
 		s.flaw = nil

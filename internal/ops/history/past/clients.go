@@ -48,7 +48,7 @@ func (f *Files) authors(ctx context.Context, named []string, withAudit bool) (Au
 		if n, err := sessions.ReadRotated(ctx, paths...); err != nil {
 			return nil, err
 		} else if n == 0 {
-			f.Warnf("%s has no line that names the client of a session", name)
+			f.Warnf("%s has no server log or audit log line that identifies the client of a session", name)
 		}
 	}
 	return func(id int64, at proto.Zxid) Author {

@@ -21,7 +21,8 @@ var ErrIncomplete = errors.New("the logs lack a part of this history: try anothe
 type restoreError struct{}
 
 func (restoreError) Error() string {
-	return "a restore has replaced the tree in this history, and no log has its changes"
+	return "a restore replaced the tree within the requested range, " +
+		"and the changes that it made are not in any transaction log"
 }
 func (restoreError) Unwrap() error { return ErrIncomplete }
 

@@ -64,7 +64,7 @@ func (f *Files) CheckBegun(ctx context.Context, m Moment) error {
 	case err != nil, first.gap && !first.restore: // Resolve says what the files lack
 		return ctx.Err()
 	case first.to.Time.IsZero():
-		return fmt.Errorf("the files have no transaction, so the tree at %s would be empty", m)
+		return fmt.Errorf("the data files have no transactions, so the tree at %s would be empty", m)
 	case !m.Includes(first.to):
 		return fmt.Errorf("%s is before the first transaction, so the tree would be empty: the files begin at %s",
 			m, first.to)
@@ -191,7 +191,8 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 		covered = true
 	case m.kind == byTime && !covered && next.restore:
 		covered = true
-		l.Warnf("%s is between %s and a restore, whose time is estimated from its snapshot file", m, at)
+		l.Warnf("%s is between %s and a restore, whose time is estimated from its snapshot file: "+
+			"using the state before the restore", m, at)
 	case m.kind == byTime && next == nil:
 		l.Warnf("the files end before %s, at %s", m, at)
 	}

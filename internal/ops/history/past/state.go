@@ -127,7 +127,8 @@ func (l *listing) loadExact(p Point, last bool) (*State, error) {
 		}
 	}
 	if err == nil && unchecked {
-		l.Warnf("the logs have no digests: if %s was still being written at %s, the tree may show later deletions and ACLs", newest.Name, p)
+		l.Warnf("the logs have no digests: if the snapshot %s was still being written at %s, "+
+			"the tree may show later deletions and ACL changes", newest.Name, p)
 	}
 	return s, err
 }

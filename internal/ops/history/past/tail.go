@@ -15,7 +15,7 @@ import (
 )
 
 // ErrBehind means that the files do not have a committed transaction, or not yet.
-var ErrBehind = errors.New("the files lack the server's last transaction")
+var ErrBehind = errors.New("the transaction logs lack the server's last transaction")
 
 // A Tail reads the committed changes from logs that grow. It reads each part of a log once.
 type Tail struct {

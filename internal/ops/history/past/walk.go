@@ -150,7 +150,7 @@ func (w *walker) digestShowsGap(t *proto.Txn) bool {
 	}
 	s, err := w.load(w.at, "")
 	if errors.Is(err, memlimit.ErrLow) {
-		w.Warnf("a gap before %s would go unnoticed: %v", t.Zxid, err)
+		w.Warnf("cannot check whether transactions are missing before %s: %v", t.Zxid, err)
 	}
 	if err != nil {
 		return false

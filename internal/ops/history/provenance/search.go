@@ -67,7 +67,7 @@ func (s *search) collect(server Server) (evidence.Evidence, error) {
 	s.lookFor(sample)
 	e := evidence.Evidence{Continued: s.sessionLogged, Common: s.common, Conflict: s.conflict(sample)}
 	if s.end > sample.Zxid {
-		e.Behind = fmt.Sprintf("the files reach %s, and the server only %s", s.end, sample.Zxid)
+		e.Behind = fmt.Sprintf("the data files end at zxid %s, but the server is only at %s", s.end, sample.Zxid)
 	}
 	return e, s.ctx.Err()
 }
@@ -192,9 +192,10 @@ func (s *search) conflict(sample Sample) string {
 	contradicted, contradicts := s.contradiction()
 	switch {
 	case lacks && !s.unreadable && len(s.snapshots) > 0:
-		return fmt.Sprintf("the server has a znode from %s (%s), which the files do not know", created.Zxid, past.Stamp(created.Time))
+		return fmt.Sprintf("the server has a znode created at zxid %s (%s), "+
+			"but the data files have no record of that transaction", created.Zxid, past.Stamp(created.Time))
 	case contradicts:
-		return fmt.Sprintf("the files have a different transaction at %s", contradicted.Zxid)
+		return fmt.Sprintf("the data files and the server have different transactions at zxid %s", contradicted.Zxid)
 	}
 	return ""
 }

@@ -47,7 +47,7 @@ const (
 )
 
 // ErrChanged means that the condition of a Put does not hold.
-var ErrChanged = errors.New("another backup has written it meanwhile")
+var ErrChanged = errors.New("another backup process wrote the same object concurrently")
 
 // ErrRefused means that the store has understood a request, and does not allow it.
 var ErrRefused = errors.New("the object store refuses it")

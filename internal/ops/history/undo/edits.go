@@ -132,7 +132,8 @@ func (p *Plan) checkEdits() error {
 		return nil
 	}
 	return fmt.Errorf("%s: %w, so nothing was written%s", paths[0], err,
-		p.advise(" (paddock history lists the changes; to take that one back too, leave out --until and --session, or use paddock restore --path)", ""))
+		p.advise(" (paddock history lists the changes; to revert the later change too, omit --until and --session, "+
+			"or use paddock restore --path)", ""))
 }
 
 // Replaced returns the present and the planned value of a znode whose value the plan replaces.

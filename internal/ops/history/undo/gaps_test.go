@@ -52,7 +52,7 @@ func gapped(t *testing.T) *site {
 func TestDoesWhatTheFilesAllow(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := gapped(t)
-		const begin, between = "the files begin at 0x4 (", "the files lack the changes between 0x8 ("
+		const begin, between = "the files begin at 0x4 (", "the transaction logs lack the changes between 0x8 ("
 		hourAgo := past.AtTime(time.Now().Add(-time.Hour))
 		for _, tc := range []struct {
 			name         string
@@ -64,7 +64,8 @@ func TestDoesWhatTheFilesAllow(t *testing.T) {
 			{"their first zxid", past.AtZxid(4), past.Moment{}, "/b /d", []string{begin, between}},
 			{"before the gap", past.AtZxid(5), past.Moment{}, "/b /d", []string{between}},
 			{"up to the gap", past.AtZxid(5), past.AtZxid(8), "/b", nil},
-			{"into the gap", past.AtZxid(5), past.AtZxid(0xb), "/b", []string{"the files lack the changes after 0x8 ("}},
+			{"into the gap", past.AtZxid(5), past.AtZxid(0xb), "/b",
+				[]string{"the transaction logs lack the changes after 0x8 ("}},
 			{"in the gap", past.AtZxid(0xa), past.Moment{}, "/d", []string{"the files begin at 0xc ("}},
 			{"after the gap", past.AtZxid(0xd), past.Moment{}, "/d", nil},
 		} {

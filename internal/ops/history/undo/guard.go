@@ -51,8 +51,9 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 	}
 	refuse := func(which, alternative string) error {
 		return fmt.Errorf("%s needs a temporary ACL to block other clients' creates while its sequence counter is "+
-			"raised, which needs a login%s: %s", w.Path, which,
-			p.advise("add --auth digest:USER:PASSWORD with any new name"+alternative, "add credentials of the scheme digest, with any new name"))
+			"restored, and that ACL needs a login%s: %s", w.Path, which,
+			p.advise("add --auth digest:USER:PASSWORD with any unused user name"+alternative,
+				"add digest credentials with any unused user name"))
 	}
 	switch {
 	case !p.Rights.LoggedIn():

@@ -64,18 +64,21 @@ const (
 	warnACLChanged   = "ACLs that were changed again stay as they are"
 	warnEphemeralACL = "later changes to the ACLs of ephemeral znodes are not rolled back (paddock undo --acls reverts them)"
 	warnSystemACL    = "later ACL changes in /zookeeper are not rolled back (paddock undo --acls reverts them)"
-	warnMerged       = "values that were changed again keep those later changes"
+	warnMerged       = "values that were changed again are only partly reverted, to keep those later changes"
 	warnDenied       = "znodes that exist and that this session may not read stay as they are"
-	warnEphemeral    = "ephemeral znodes are in the way and stay as they are"
-	warnHiddenACL    = "ACLs may differ in a password, which only a session with the admin permission can see"
-	warnUnknown      = "the files lack later changes, so sequence numbers given out since may repeat (the server's own files have them)"
-	warnSlowCount    = "sequence counters take several transactions to rise, and clients can get old numbers until then"
+	warnEphemeral    = "znodes are not restored where an ephemeral znode now has the same path"
+	warnHiddenACL    = "current ACLs may differ from the earlier ones in a password hash, " +
+		"which only a session with the admin permission can see"
+	warnUnknown = "the source lacks the latest transactions, " +
+		"so recent sequence numbers may repeat (use the server's own data directory to avoid this)"
+	warnSlowCount = "restoring sequence counters takes several transactions, " +
+		"and clients can get duplicate sequence numbers until it finishes"
 )
 
 // NewPlan compares t with the server. It only reads.
 func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, error) {
 	if c.Chroot() != t.chroot {
-		return nil, errors.New("the files have full paths: name the server without a chroot")
+		return nil, errors.New("the data files use full znode paths: specify the server without a chroot")
 	}
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}, running: tallies{}}

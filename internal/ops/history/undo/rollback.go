@@ -70,6 +70,7 @@ func (p *Plan) deleteNew(found []*subtree.Node) {
 		}
 	}
 	if kept != "" {
-		p.notef("newer znodes with ephemeral descendants, such as %s, are kept; their other descendants are deleted", kept)
+		p.notef("znodes created after the restore point, such as %s, are kept if they have ephemeral descendants; "+
+			"their other descendants are deleted", kept)
 	}
 }

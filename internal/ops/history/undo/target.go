@@ -176,7 +176,7 @@ func (s *search) inRanges(ctx context.Context, early error) error {
 			continue
 		case early == nil && s.gap.Restore:
 		case early == nil:
-			s.warnf("the files lack the changes between %s and %s", s.gap.After, r.First)
+			s.warnf("the transaction logs lack the changes between %s and %s", s.gap.After, r.First)
 		case s.HasPoint(r.First):
 			s.warnf("the files begin at %s", r.First)
 		}
@@ -185,7 +185,7 @@ func (s *search) inRanges(ctx context.Context, early error) error {
 		}
 	}
 	if early == nil && s.gapInRange() && !s.gap.Restore {
-		s.warnf("the files lack the changes after %s", s.gap.After)
+		s.warnf("the transaction logs lack the changes after %s", s.gap.After)
 	}
 	return early
 }

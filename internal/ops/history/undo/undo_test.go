@@ -401,7 +401,7 @@ func TestIncompleteFiles(t *testing.T) {
 		s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
 		s.must(os.Remove(filepath.Join(s.dir, "log.5")))
 		_, err := Find(s.ctx, s.files(), past.Query{Path: "/", Since: moments[0]}, Kinds{})
-		s.expectError(err, "the files lack the changes after 0x4")
+		s.expectError(err, "the transaction logs lack the changes after 0x4")
 		s.apply(s.at("/", moments[0]), Options{}, warnUnknown)
 		s.expectChildren("/", "a", "zookeeper")
 	})

@@ -63,7 +63,7 @@ func (a Admin) URLs() (urls []*url.URL, err error) {
 		urls = append(urls, u)
 	}
 	if urls == nil {
-		return nil, errors.New("no admin server is named")
+		return nil, errors.New("no admin server address was specified")
 	}
 	return urls, nil
 }

@@ -93,7 +93,8 @@ func Advice(err error) string {
 	case Unauthorized(err):
 		return adviceOnAuth + "; or " + asOwner
 	case r.Status == http.StatusServiceUnavailable && r.Unproved != nil:
-		return fmt.Sprintf("if the command is disabled only by the image's default settings, %s (%v)",
+		return fmt.Sprintf("if the container image disables this command by default and you have not disabled it "+
+			"yourself, %s (%v)",
 			asOwner, r.Unproved)
 	}
 	return ""

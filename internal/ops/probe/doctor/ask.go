@@ -134,7 +134,8 @@ func (e *exam) askClock(s *server) (*offset, error) {
 			return clockOffset(before, listed.Since, after), nil
 		}
 	}
-	return nil, cmp.Or(err, errors.New("cons does not list the doctor's session"))
+	return nil, cmp.Or(err, errors.New("cannot read the server's clock, "+
+		"because the output of cons does not list the doctor's session"))
 }
 
 func (e *exam) openSession(s *server) (*zk.Client, error) {

@@ -41,7 +41,8 @@ func (e *exam) checkCertificates(s *server) {
 			}
 		}
 		if seconds, ok := s.metrics["paddock_"+kind+"_authority_seconds_left"]; ok {
-			e.checkEnd(s, warning, adviceTrusted, "a CA or pinned certificate in use on the "+kind+" port, which the log names,",
+			e.checkEnd(s, warning, adviceTrusted, "a CA or pinned certificate in use on the "+kind+" port (see the "+
+				"server's log for its name)",
 				time.Unix(e.now().Unix()+int64(seconds), 0))
 		}
 	}

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	adviceMembers = "Resolve any lineage mismatch first. Give all servers the same server.N lines, and restart them one at a time. " +
+	adviceMembers = "First resolve any finding about different lineages (cluster IDs). " +
+		"Give all servers the same server.N lines, and restart them one at a time. " +
 		"Add or remove only one voter in each round, or you risk a split brain."
 	adviceSplitBrain = "Each side may have writes that the other lacks. Back up both with " + lineage.BackupCommand + ", determine which one the clients need, " +
 		"and stop the other. Only then move the stopped side's version-2 directories away and correct the server.N lines. " +

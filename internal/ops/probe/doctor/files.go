@@ -24,9 +24,10 @@ const adviceMounts = "Check dataDir, dataLogDir and their mounts before the next
 const adviceNewMember = "If this server is new, create dataDir and write the N of its server.N line to myid. " +
 	"If it has had data, do not create dataDir. "
 
-const adviceRenamed = "If version-2 was renamed, move it back. If dataDir or dataLogDir was renamed, move it back " +
-	"or configure its new path. Do this on every affected server before you stop any. A server does not repair " +
-	"a rename: it exits when it needs a new log file, and can restart empty. If nothing was renamed: "
+const adviceRenamed = "If version-2 was renamed, move it back. If dataDir or dataLogDir was renamed, " +
+	"move it back or configure its new path. Do not stop any server until all affected servers are fixed. " +
+	"A server whose directory stays renamed exits when it needs a new log file, and can restart empty. " +
+	"If nothing was renamed: "
 
 // stored is what a server's files say. A field is zero if it is unknown.
 type stored struct {
@@ -52,17 +53,15 @@ func isMissing(path string) bool {
 // repairAdvice says how to replace damaged or missing files. A server that every quorum needs must not be emptied.
 func (s *server) repairAdvice() string {
 	if set := &s.cfg.Ensemble; s.cfg.Distributed() && (set.Observer || len(set.Members.Voters()) > 2) {
-		return s.unlessRenamed("First check with paddock status that the other voters have a leader " +
-			"and are ready without this one. " +
-			"Once they are ready, stop this server, move its version-2 directories away " +
-			"and start it again to resync from the leader. " +
-			"Until then, leave its files alone, and start the voters whose files are intact. " +
-			"If those are too few for a quorum, copy all data directories, " +
-			"and see docs/operate/recover.md#rebuild-the-cluster-from-one-server.")
+		return s.unlessRenamed("First check with paddock status that the other voters have a leader and are ready " +
+			"without this one. If they are ready, stop this server, move its version-2 directories away and start it " +
+			"again to resync from the leader. If they are not, leave this server's files alone, " +
+			"and start the voters whose files are intact. If those are too few for a quorum, " +
+			"copy all data directories, and see docs/operate/recover.md#rebuild-the-cluster-from-one-server.")
 	}
-	return s.unlessRenamed("If the server is still running, do not stop it: unless repair.enabled=false, " +
-		"it restores deleted files by itself, and paddock admin snapshot replaces corrupt ones. " +
-		"Otherwise, put the right files back, restore a backup, or see paddock log repair --help.")
+	return s.unlessRenamed("If the server is still running, do not stop it. It restores deleted files automatically " +
+		"(unless repair.enabled=false), and paddock admin snapshot replaces corrupt ones. If it has stopped, " +
+		"put the right files back, restore a backup, or see paddock log repair --help.")
 }
 
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
@@ -137,7 +136,8 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 				advise("The current data is complete, but undo cannot reach across the gap.")
 		case c.Gap != "" && !s.cfg.Distributed(): // a member has a gap after it has copied the leader's tree
 			e.find(warning, "logs", s, "a log is missing before %s: %s", c.Path, c.Gap).
-				advise("A later snapshot covers the gap. Unless a restore explains it, put the log back or make a backup.")
+				advise("A later snapshot covers the gap, but recovery from an older snapshot would fail. " +
+					"A gap is normal after a restore; otherwise, put the log back or make a backup.")
 		case c.Torn != "" && i == len(checks)-1 && s.state() == "down": // a running server may be in a write
 			advice := "After a crash, just start the server: that write was not acknowledged. If the file is a copy, copy it again."
 			if c.MayHideEntries() {
@@ -188,9 +188,11 @@ func (e *exam) checkEpochFiles(s *server, src *storage.Source, last proto.Zxid) 
 			advise(s.repairAdvice())
 	case current < logged:
 		e.find(warning, "epochs", s, "currentEpoch is %d, but the data ends in epoch %d", current, logged).
-			advise("A crash can cause this. paddock corrects it at its next start. For Apache's server, write the later epoch into the file.")
+			advise("A crash can cause this. paddock corrects it at its next start. For Apache ZooKeeper, " +
+				"write the data's epoch to the currentEpoch file.")
 	case accepted < logged:
 		e.find(warning, "epochs", s, "acceptedEpoch is %d, but the data ends in epoch %d", accepted, logged).
-			advise("paddock corrects it at its next start. For Apache's server, write the later epoch into the file.")
+			advise("paddock corrects it at its next start. For Apache ZooKeeper, " +
+				"write the data's epoch to the acceptedEpoch file.")
 	}
 }

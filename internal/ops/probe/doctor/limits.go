@@ -51,7 +51,7 @@ func (e *exam) checkRules(s *server) {
 		}
 		if r.NoZnode {
 			e.find(note, "limits", s, "%s%s limits nothing, because its znode does not exist", config.LimitPrefix, r.Name).
-				advise("A limit names the root of a subtree, with the clients' chroot.")
+				advise("Specify the full path of the subtree, including any client chroot.")
 		}
 	}
 }

@@ -225,7 +225,7 @@ func (e *exam) reportUnverified(s, other *server) {
 func (e *exam) reportConflict(s *server, problem string, steps ...string) {
 	for _, o := range e.servers {
 		if o != s && o.card() != nil && s.card() != nil && s.card().ID != "" && o.card().ID == s.card().ID && (o.mayFollow(s) || o.wasReplaced()) {
-			problem += fmt.Sprintf("; %s has the same lineage as %s, and needs the same steps", o, s)
+			problem += fmt.Sprintf("; %s has the same lineage (cluster ID) as %s, and needs the same steps", o, s)
 		}
 	}
 	e.reportLineage(s, problem, steps...)

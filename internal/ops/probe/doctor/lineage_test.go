@@ -223,7 +223,8 @@ func TestFailbackIsOneFinding(t *testing.T) {
 		create(t, connect(t, e.Addr(e.Leader())), 1, "/outage", 1, 0)
 		check := func(c *clinic, targets string) {
 			t.Helper()
-			text := c.finds(targets, "error lineage .* server.3 .* continued without server.1 .* server.2 .* has the same lineage as server.1")
+			text := c.finds(targets, "error lineage .* server.3 .* continued without server.1 .* server.2 .* "+
+				"has the same lineage .* as server.1")
 			has(t, text, `To keep the data of server.3 \(127.0.0.1\), stop server.1 .* normal choice .* To keep the data of server.1 .* loses every write`)
 		}
 		check(newClinic(t, "server", "peers"), files(e))

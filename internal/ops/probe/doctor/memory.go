@@ -51,7 +51,7 @@ func (s *server) memoryVerdict() (level, effect string) {
 	case len(s.diag.Memory.Refusing) > 0:
 		return failure, "rejecting requests that need more memory for " + strings.Join(s.diag.Memory.Refusing, ", ")
 	case s.role() == "follower" || s.role() == "observer":
-		return warning, "the leader's limit decides whether writes are rejected"
+		return warning, "the leader's memory.dataLimit decides whether writes are rejected"
 	}
 	return warning, "no request is being refused"
 }
@@ -82,8 +82,9 @@ func (e *exam) checkMemory(s *server) {
 			advise("See paddock top and the server's log for what has grown, possibly on another member. " +
 				"Delete leaked data, or raise memory.dataLimit and the server's memory.")
 	case m.warnFrom > 0 && used >= m.warnFrom:
-		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for -Xmx, "+
-			"ZOO_HEAP_SIZE, memory.high or the pod's request, none of which limits writes%s", mebibytes(used), s.mostGrown()).
+		e.find(warning, "memory", s, "the data takes %.1f MiB, too much for the server's configured memory (-Xmx, "+
+			"ZOO_HEAP_SIZE, memory.high or the pod's request), and writes are not rejected at that size%s",
+			mebibytes(used), s.mostGrown()).
 			advise("Delete leaked data, or set memory.dataLimit to enforce a limit.")
 	}
 	const advice = "Remove memory.dataLimit, so that it is derived from the available memory, or give the server more memory."

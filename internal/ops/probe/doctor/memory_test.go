@@ -33,7 +33,8 @@ func TestMemory(t *testing.T) {
 			{"165M", nil},
 			{"100M", []string{smaller}},
 			{"1300K", []string{`warning memory .* 1.[01] MiB, 8\d% of memory.dataLimit`, smaller}},
-			{"1100K", []string{`warning memory .* \d+% of memory.dataLimit: the leader's limit decides whether writes are rejected`, smaller}},
+			{"1100K", []string{`warning memory .* \d+% of memory.dataLimit: ` +
+				"the leader's memory.dataLimit decides whether writes are rejected", smaller}},
 			{"250M", []string{`warning memory .* does not fit into the server's 256.0 MiB`}},
 			{"0", []string{`note memory .* is off`}},
 		} {

@@ -22,7 +22,7 @@ func (e *exam) checkOperators(s *server, v tree.View) {
 	if permsOfWorld(root)&proto.PermAdmin != 0 && slices.ContainsFunc(others, closed) {
 		e.find(warning, "config", s, "anyone can change the ACL of /, other znodes have restrictive ACLs, "+
 			"and admin.operators is not set: a client can make itself the only administrator of /, "+
-			"and then access all znodes through the admin server").
+			"and the admin server then lets it back up or restore all znodes").
 			advise("Set admin.operators to the identities that take backups, or to an empty value. " +
 				"Or restrict the ACL of /.")
 	}

@@ -42,7 +42,7 @@ func TestClientWithALaterZxid(t *testing.T) {
 
 		sendHandshake(t, e.Addr(leader), ahead)
 		sendHandshake(t, e.Addr(leader), ahead)
-		e.Server(leader).Log.Await(t, "check the data first")
+		e.Server(leader).Log.Await(t, "check for a wiped dataDir")
 		time.Sleep(9 * time.Minute)
 		has(t, c.finds(e.Addr(), `warning connections .* data may be lost \(2 times in total, last 9m0s ago from 127.0.0.1: .*0x500000123`), "Check the data first")
 		time.Sleep(time.Minute)

@@ -36,7 +36,7 @@ func TestRepairedFiles(t *testing.T) {
 		must(t, os.Rename(stale, s.DataDir))
 		time.Sleep(time.Minute)
 		create(t, c, 3, "/after", 1, 0)
-		has(t, newClinic(t).finds(s.Addr(), "note logs .* was switched"), "switch back while")
+		has(t, newClinic(t).finds(s.Addr(), "note logs .* was switched"), "put it back at the configured path")
 
 		must(t, s.Stop())
 		offline(t).finds(s.ConfigFile(), "note logs .* a repair left a gap")

@@ -99,7 +99,7 @@ func (e *exam) checkRelease(s *server) {
 	switch release, _, _ := strings.Cut(s.Version, "-"); {
 	case release == "3.9.3":
 		e.find(warning, "server", s, "Apache 3.9.3 can send a follower a log with holes").
-			advise("Upgrade all servers of this release before you move a voter.")
+			advise("Upgrade all 3.9.3 servers to a later Apache release before you migrate a voter to paddock.")
 	case strings.HasPrefix(release, "3.4."):
 		e.find(note, "server", s, "Apache 3.4 may have no snapshot yet, and cannot read the writes of newer clients").
 			advise("Read docs/start/migration.md#from-34 in the manual before you move a voter.")

@@ -152,7 +152,8 @@ func TestHandOver(t *testing.T) {
 		{"nobody can", answers{"a srvr": "", "b hand": ""},
 			"a: " + ErrNotServer.Error() + "\nb: no response: this is not paddock, or its version cannot transfer leadership"},
 		{"not allowed", answers{"a hand": "refused\n", "b hand": "hand" + notAllowed + "\n"},
-			"a: refused\nb: hand is not executed because it is not in the whitelist. Its zoo.cfg has to name it, as in 4lw.commands.whitelist=*,hand"},
+			"a: refused\nb: hand is not executed because it is not in the whitelist. " +
+				"List it explicitly in the server's zoo.cfg, as in 4lw.commands.whitelist=*,hand"},
 	} {
 		testutil.VirtualTime(t, func(t *testing.T) {
 			tt.answers["srvr"] = paddock

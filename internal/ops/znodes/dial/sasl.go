@@ -76,7 +76,7 @@ func (l *Login) FallBackToJAAS(path string) error {
 
 func (l *Login) usePassword() error {
 	if l.user == "" || l.passwordFile == "" {
-		return errors.New("-sasl-user and -sasl-password-file need each other")
+		return errors.New("-sasl-user and -sasl-password-file must be used together")
 	}
 	text, err := textfile.Read(l.passwordFile)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 var (
 	ErrReplaced     = errors.New("another client created the znode again or changed its ACL")
 	ErrNewChild     = errors.New("another client created a child meanwhile")
-	ErrStillGranted = errors.New("some new znodes may still have a temporary ACL entry for your identity")
+	ErrStillGranted = errors.New("some new znodes may still have a temporary ACL entry that gives your identity " +
+		"extra permissions")
 )
 
 // InDoubt reports whether the server may have applied a write that failed with err.

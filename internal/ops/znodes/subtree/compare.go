@@ -163,7 +163,8 @@ func (p *Copy) update(s *slot, st *step) error {
 	newACL, ephemeral := s.want.ACL != nil && !slices.Equal(s.want.ACL, s.found.ACL), s.found.Stat.EphemeralOwner != 0
 	switch {
 	case ephemeral && p.opt.Policy != Keep:
-		return fmt.Errorf("%s is ephemeral: a copy there would end with its session", s.path)
+		return fmt.Errorf("the target %s is ephemeral: the copied data would be deleted when its owner's session ends",
+			s.path)
 	case !s.differs && !newACL || p.opt.Policy == Keep:
 		p.Unchanged++
 	case p.opt.Policy == Refuse:

@@ -55,7 +55,7 @@ type CounterError struct {
 func (e *CounterError) Error() string {
 	why := "the ACL does not let this session create and delete a child"
 	if e.Rise > 0 {
-		why = fmt.Sprintf("it would have to rise by %d", e.Rise)
+		why = fmt.Sprintf("advancing it by %d would exceed the limit", e.Rise)
 	}
 	return fmt.Sprintf("%s: the sequence counter cannot be kept, because %s", e.Paths, why)
 }

@@ -124,7 +124,8 @@ func (d *Dump) finish() error {
 		case !tree.Contains(d.Root, z.Path):
 			return fmt.Errorf("%s is outside the root %s", z.Path, d.Root)
 		case again && z.Delete: // a plan deletes first
-			return fmt.Errorf("line %d: %s is deleted after it is written", z.Line, z.Path)
+			return fmt.Errorf("line %d: the input deletes %s after writing it: put the deletion first, "+
+				"or remove one of the two", z.Line, z.Path)
 		case again:
 			return fmt.Errorf("%s appears twice", z.Path)
 		}

@@ -49,7 +49,7 @@ var badFiles = []struct{ name, text, want string }{
 	{"twice", "/a=b=1\n/a=b=2", "twice"},
 	{"no value", "#\n/a=b", "line 2: expected"},
 	{"root deleted", "-/", "cannot delete"},
-	{"written and deleted", "/a=b=1\n-/a/b", "after it is written"},
+	{"written and deleted", "/a=b=1\n-/a/b", "after writing it"},
 }
 
 func TestParseRefuses(t *testing.T) {

@@ -94,7 +94,7 @@ func (r *Rights) covered(a zk.ACL) bool {
 type AnonymousError struct{ Path string }
 
 func (e *AnonymousError) Error() string {
-	return e.Path + ": the ACL would not let a session without credentials create the children"
+	return e.Path + ": this session has no credentials, and the znode's ACL would not let it create the children"
 }
 
 // widen adds the session's credentials to the ACL of a new znode that might refuse the plan's

@@ -72,7 +72,8 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 	for _, e := range edits(shown, strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
 		out = append(out, take(e.Start)...)
 		if strings.ContainsRune(e.New, utf8.RuneError) && (charset != UTF8 || !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0) {
-			return nil, errors.New("the edit moves bytes that are not text: edit the value as hex")
+			return nil, errors.New("the edited part contains binary bytes that cannot be saved as text: " +
+				"edit the value as hex")
 		}
 		added, err := encode(e.New, charset)
 		if err != nil {
