@@ -102,7 +102,8 @@ func checkCredentials(list []dial.Credential) error {
 		}
 	}
 	if sasl > 1 || len(list) > maxCredentials {
-		return api.BadRequest("a session can have %d credentials, and one of them for sasl", maxCredentials)
+		return api.BadRequest("a session can have at most %d credentials, and at most one of them for sasl",
+			maxCredentials)
 	}
 	return nil
 }
@@ -111,7 +112,8 @@ func (c *Console) ensembleOf(call *api.Call) (*api.Ensemble, error) {
 	name := call.Query("ensemble")
 	if e, ok := call.Context().Value(endpointKey{}).(*api.Ensemble); ok {
 		if call.Prefix += e.Prefix; name != "" && name != e.Name {
-			return nil, api.BadRequest("the path names the ensemble %s, and the parameter names %s", e.Name, name)
+			return nil, api.BadRequest("the URL path selects the ensemble %s, but the ensemble parameter selects %s",
+				e.Name, name)
 		}
 		return e, nil
 	}

@@ -27,7 +27,8 @@ func ServeBackups(addr string, status func() chains.Status, log *slog.Logger) (*
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "paddock_backup_failures_total",
 			Help: "The runs of this process that ended with an error."}, func() float64 { return float64(status().Failures) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "paddock_backup_other_histories",
-			Help: "The backup series of other ensembles that the last backup found in its destination."}, func() float64 { return float64(status().Others) }),
+			Help: "The number of backup series from other ensembles that the last backup found in its destination."},
+			func() float64 { return float64(status().Others) }),
 	)
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))

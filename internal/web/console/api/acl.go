@@ -32,7 +32,8 @@ func ParseACL(entries []ACLEntry) (list []zk.ACL, err error) {
 		}
 		switch {
 		case e.Password != "" && (a.Scheme != acl.Digest || strings.Contains(a.ID, ":")):
-			return nil, BadRequest("a password needs the scheme digest, and an id that is only the user")
+			return nil, BadRequest("an ACL entry with a password must have the scheme digest, " +
+				"and a user name without a colon as its id")
 		case e.Password != "":
 			a.ID += ":" + acl.DigestHashes([]byte(a.ID + ":" + e.Password))[0]
 		case acl.LacksHash(a): // the server would take a password or a mask, which nobody can match

@@ -63,7 +63,8 @@ func (c *Call) History(client *zk.Client) (*recall.Reader, error) {
 	}
 	doubt := found.Err(e.From, e.Login.Servers)
 	if found.For(evidence.ShowHistory) == evidence.Refuse {
-		return nil, noHistory("%v", doubt).WithHint("Start the console with the files of this ensemble in --from.")
+		return nil, noHistory("%v", doubt).WithHint("Start the console with --from set to the zoo.cfg or data " +
+			"directory of a server in this ensemble.")
 	}
 	r := e.archive.Reader(files, client, rights)
 	r.Clients = e.Clients

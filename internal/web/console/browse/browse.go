@@ -101,7 +101,8 @@ func explain(err error) error {
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
 	case errors.As(err, new(*subtree.CounterError)):
-		return as(http.StatusConflict, "Refused", "Leave the sequence counters out, but repeated sequence numbers can lose data.")
+		return as(http.StatusConflict, "Refused", "To continue, turn off the option to keep sequence counters. "+
+			"Sequence numbers may then repeat, which can lose data.")
 	case errors.As(err, new(*subtree.AnonymousError)):
 		return as(http.StatusConflict, "Refused", "Add credentials to this session first. Any identity will do.")
 	}

@@ -152,7 +152,8 @@ func (p *childPage) choose(sorted []string) []string {
 // chooseByStat returns those of all children that are on the page.
 func (p *childPage) chooseByStat(nodes []subtree.Node) ([]subtree.Node, error) {
 	if p.Total > maxSortedByStat {
-		return nil, api.Errorf(http.StatusConflict, "Refused", "this order would read %d children, and the limit is %d", p.Total, maxSortedByStat).
+		return nil, api.Errorf(http.StatusConflict, "Refused",
+			"this sort order would read %d children, and the limit is %d", p.Total, maxSortedByStat).
 			WithHint("Filter the children, or sort them by name.")
 	}
 	p.Total = len(nodes)

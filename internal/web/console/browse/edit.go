@@ -134,7 +134,7 @@ func save(r request, b *edit) error {
 		answer.Warning = before.Problem(b.Path, *b.Text)
 	}
 	if b.Indented && answer.Warning != "" && after.Indented() == "" {
-		answer.Warning += " So it is stored as you have typed it, and not in one line."
+		answer.Warning += " The value is therefore stored as typed, instead of being compacted back to one line."
 	}
 	if !b.DryRun && !answer.Diff.Same {
 		if stat, err = r.client.Set(r.Context(), b.Path, after.Data, stat.Version); err != nil {

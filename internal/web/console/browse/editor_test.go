@@ -91,7 +91,7 @@ func TestSaveIndented(t *testing.T) {
 		s.Get("/api/v1/znode?path=/a&indent=true").Want(http.StatusOK, `"indented":"{\n  \"b\": 1.0,\n  \"a\": 2\n}"`)
 		body := object{"path": "/a", "cZxid": czxid, "dataVersion": 0, "indented": true, "text": "{\n  \"b\": 1.0,\n  \"a\": 3\n}"}
 		invalid := object{"path": "/a", "cZxid": czxid, "dataVersion": 0, "indented": true, "text": "{\n", "dryRun": true}
-		s.Do("PUT", "/api/v1/znode", invalid).Want(http.StatusOK, "not valid JSON", "not in one line")
+		s.Do("PUT", "/api/v1/znode", invalid).Want(http.StatusOK, "not valid JSON", "stored as typed")
 		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusOK, `"new":3`, `{"kind":"changed","text":"3"}`)
 		s.want("/a", `{"b":1.0,"a":3}`)
 		route := "/api/v1/history/diff?path=/a&zxid=" + s.Set("/a", `{"b":1.0,"a":4}`)

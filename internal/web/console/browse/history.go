@@ -152,7 +152,8 @@ func listHistory(r request, root string) error {
 		}
 	}
 	for _, g := range found.Gaps {
-		page.Warnings = append(page.Warnings, fmt.Sprintf("the files lack the changes between %s and %s", g.After, g.Before))
+		page.Warnings = append(page.Warnings, fmt.Sprintf("the transaction logs lack the changes between %s and %s",
+			g.After, g.Before))
 	}
 	if found.Older != 0 {
 		page.Older = past.AtZxid(found.Older).Before().String()

@@ -187,7 +187,7 @@ func TestUndoOfAnACL(t *testing.T) {
 		s.Do("POST", route, object{"path": "/a", "zxid": later, "dryRun": true}).Want(http.StatusForbidden)
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": bad}).Want(http.StatusOK, "nothing to change")
 		s.SetACL("/a", []zk.ACL{ann, host(zk.PermAll)})
-		s.ann.Do("POST", route, object{"path": "/a", "zxid": later}).Want(http.StatusConflict, "same identities")
+		s.ann.Do("POST", route, object{"path": "/a", "zxid": later}).Want(http.StatusConflict, "same entries")
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": created}).Want(http.StatusBadRequest)
 		s.Remove("/a")
 		s.Create("/a", "")

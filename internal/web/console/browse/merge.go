@@ -25,7 +25,7 @@ type textMerge struct {
 func mergeTexts(r request, b *textMerge) error {
 	for _, c := range b.Choices {
 		if c != value.KeepTheirs && c != value.KeepMine && c != value.KeepBoth {
-			return api.BadRequest("a choice must be theirs, mine or both")
+			return api.BadRequest("each merge conflict choice must be theirs, mine or both")
 		}
 	}
 	if b.ByMembers {

@@ -87,7 +87,8 @@ func takeBackACL(path string, before, after, present []zk.ACL) (planned []zk.ACL
 		conflict = conflict || s.Conflict != nil
 	}
 	if conflict || len(planned) == 0 {
-		return nil, api.Errorf(http.StatusConflict, "Differs", "a later change of the ACL of %s has touched the same identities", path).
+		return nil, api.Errorf(http.StatusConflict, "Differs",
+			"cannot undo the change: the same entries in the ACL of %s were changed again later", path).
 			WithHint("Edit the ACL on the Tree page.")
 	}
 	return planned, nil

@@ -54,7 +54,8 @@ func removeSubtree(r request) error {
 		return api.BadRequest("%s cannot be deleted", r.path)
 	}
 	if r.Ensemble.Before(r.client, 6) {
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%s cannot be counted by this server", r.path).
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented",
+			"cannot delete %s recursively: this server does not support counting its descendants first", r.path).
 			WithHint("Use ZooKeeper 3.6 or later, or deleteall in paddock cli.")
 	}
 	below, err := r.client.AllChildrenNumber(r.Context(), r.path)

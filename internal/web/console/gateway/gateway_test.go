@@ -233,7 +233,7 @@ func TestSessionCarriesNoRightsElsewhere(t *testing.T) {
 		c.Get("/znodes/v1/closed?session="+id).Want(403, "other credentials")
 		c.Do("DELETE", "/sessions/v1/"+id, nil).Want(403)
 		c.As(ann).Get("/znodes/v1/?ensemble=b&session=" + id).Want(401)
-		c.As(ann).Do("POST", "/znodes/v1/?name=e&ephemeral=true", nil).Want(400, "needs a session")
+		c.As(ann).Do("POST", "/znodes/v1/?name=e&ephemeral=true", nil).Want(400, "needs an explicit session")
 		c.As(ann).Do("POST", "/multi/v1?session="+id, ops(op{"op": "create", "path": "/e", "ephemeral": true})).Want(200)
 		c.As(ann).Do("DELETE", "/sessions/v1/"+id, nil).Want(204)
 		c.Get("/znodes/v1/e").Want(404)

@@ -196,7 +196,8 @@ func createFlags(c *api.Call, ephemeral, sequence bool) (flags zk.CreateFlags, e
 	if ephemeral {
 		flags |= zk.Ephemeral
 		if len(c.Credentials) > 0 && c.Query("session") == "" { // the pool closes that session when it is idle
-			err = api.BadRequest("with your own credentials, an ephemeral znode needs a session of /sessions/v1")
+			err = api.BadRequest("a request with credentials needs an explicit session to create an ephemeral znode: " +
+				"create one at /sessions/v1, and pass it as the session parameter")
 		}
 	}
 	return flags, err

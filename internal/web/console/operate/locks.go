@@ -174,7 +174,7 @@ func (o *Operator) endSession(c *api.Call) error {
 		var ended control.Ended
 		if ended, err = end(c.Context(), id); err == nil {
 			if !dryRun {
-				c.Log.Warn("a session is ended", "ensemble", c.Ensemble.Name, "session", id, "by", c.Who)
+				c.Log.Warn("a console user ended a session", "ensemble", c.Ensemble.Name, "session", id, "by", c.Who)
 			}
 			return c.JSON(ended)
 		} else if !control.Unauthorized(err) {
@@ -189,8 +189,8 @@ func adminError(err error) error {
 	switch {
 	case control.Unauthorized(err):
 		return api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
-			WithHint("Add the digest credentials of someone in admin.operators. " +
-				"Without admin.operatorsOnly, all permissions on every znode are enough.")
+			WithHint("Add the digest credentials of someone in admin.operators. Unless admin.operatorsOnly is set, " +
+				"a user with all permissions on every znode can also do this.")
 	case errors.Is(err, control.ErrNotPaddock):
 		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint(hintApache)
 	case refused && refusal.Status == http.StatusNotFound:

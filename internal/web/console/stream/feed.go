@@ -140,7 +140,7 @@ func (f *feed) publish(frames []*frame, upTo proto.Zxid) {
 	}
 	for b := range f.boxes {
 		if b.size > maxBacklog {
-			f.drop(b, fmt.Sprintf("the reader was more than %d MiB behind", maxBacklog>>20))
+			f.drop(b, fmt.Sprintf("the client fell more than %d MiB behind the event stream", maxBacklog>>20))
 		} else {
 			b.frames, b.size = append(b.frames, frames...), b.size+size
 			signal(b.wake)

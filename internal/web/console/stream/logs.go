@@ -172,7 +172,7 @@ func (l *logReader) open(ctx context.Context, c *zk.Client, t *tail) error {
 	return err
 }
 
-var errLate = errors.New("the files lack the server's last transactions")
+var errLate = errors.New("the transaction logs lack the server's last transactions")
 
 // watchTime runs work, and tells the streams of a lag as soon as it has taken longer than usual. So
 // no stream waits without a bound, even for a disk that hangs.

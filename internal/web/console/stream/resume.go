@@ -76,7 +76,7 @@ func (s *stream) replay(f *feed) (lost string, err error) {
 			return "", err
 		case now < s.at.zxid:
 			s.exact = false
-			return fmt.Sprintf("the ensemble is at %s, before that id", now), nil
+			return fmt.Sprintf("Last-Event-ID is ahead of the ensemble, which is at zxid %s", now), nil
 		case !s.at.before(position{zxid: now}):
 			return "", nil
 		}

@@ -63,7 +63,7 @@ func (s *logStatus) whyLeave(t *tail, patience time.Duration) string {
 	case s.overdue(patience):
 		return s.lag
 	case t != s.tail:
-		return "the console has opened the files again"
+		return "the console has reopened the transaction logs"
 	}
 	return ""
 }

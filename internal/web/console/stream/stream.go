@@ -71,7 +71,7 @@ func (h *hub) serve(call *api.Call) error {
 		if s.logs == nil {
 			lost = noHistory
 		} else if !s.exact {
-			lost = "the stream cannot go on from that id"
+			lost = "the stream cannot resume from this Last-Event-ID"
 		}
 	}
 	for err == nil {
@@ -90,7 +90,8 @@ func (h *hub) newStream(call *api.Call) (*stream, error) {
 		return nil, err
 	}
 	if strict && !call.HasFiles {
-		return nil, api.Errorf(http.StatusNotImplemented, "NoHistory", "a strict stream needs the files of the ensemble %s", call.Ensemble.Name).
+		return nil, api.Errorf(http.StatusNotImplemented, "NoHistory",
+			"strict=true requires access to the transaction logs of the ensemble %s", call.Ensemble.Name).
 			WithHint("Start the console with --from and a server's zoo.cfg or data directory.")
 	}
 	c, err := call.Session()
