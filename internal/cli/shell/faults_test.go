@@ -87,7 +87,7 @@ func TestTransferFaults(t *testing.T) {
 		says   string
 	}{
 		{"import FILE /b", fault{"interrupt", proto.OpMulti, 1}, exitFailed, "after 2 of 4 changes\ninterrupted"},
-		{"import FILE /b", fault{"lost reply", proto.OpMulti, 1}, exitFailed, "after 0 of 4 changes\nThe server may have"},
+		{"import FILE /b", fault{"lost reply", proto.OpMulti, 1}, exitFailed, "after 0 of 4 changes\nThe last batch"},
 		{"cp /a /b", fault{"interrupt", proto.OpMulti, 2}, exitFailed, "after 3 of 4 changes\ninterrupted"},
 		{"cp /a /b", fault{"lost request", proto.OpMulti, 2}, exitFailed, "ConnectionLoss"},
 		{"cp /a /b", fault{"lost request", proto.OpSetACL, 1}, exitOK, "4 created"},

@@ -169,7 +169,7 @@ func versionHint(cmd *command, path string) string {
 		return fmt.Sprintf("The znode's version does not match -v. `get -s %s` shows the current dataVersion.",
 			asWord(path))
 	}
-	return "Another client has changed the znode meanwhile. Look at it, and try again."
+	return "The change was rejected because another client modified the znode first. Check the znode, and try again."
 }
 
 func helpHint(cmd *command) string { return fmt.Sprintf("`%s --help` explains the command.", cmd.name) }

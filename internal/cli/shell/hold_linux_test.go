@@ -317,5 +317,5 @@ func TestLockEndsAProgramThatWaitsForTheTerminal(t *testing.T) {
 	signal.Notify(caught, syscall.SIGTTIN) // if it were ignored, the program would inherit that
 	defer signal.Stop(caught)
 	const reads = "while :; do kill -TTIN $$; done" // as a read does, it stops again after a SIGCONT
-	startHolder(t, lockServer(t).Addr(), longLease+"lock", reads).exits(exitCannotRun, "cannot use the terminal")
+	startHolder(t, lockServer(t).Addr(), longLease+"lock", reads).exits(exitCannotRun, "tried to use the terminal")
 }

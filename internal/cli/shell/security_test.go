@@ -114,7 +114,7 @@ func TestDigestMD5(t *testing.T) {
 		{"flag without the section", section + "None", "-jaas " + file, exitUsage, "", "no section None"},
 		{"open file", "", "-sasl-user bob -sasl-password-file " + open, exitOK, "sasl: bob", "open to other users"},
 		{"wrong password", "", eve + " -sasl-user bob", exitFailed, "", "refused the SASL credentials"},
-		{"no password", "", "-sasl-user bob", exitUsage, "", "need each other"},
+		{"no password", "", "-sasl-user bob", exitUsage, "", "must be used together"},
 		{"two mechanisms", "", eve + " -kerberos", exitUsage, "", "only one"},
 		{"principal of no use", "", eve + " -server-principal zk", exitUsage, "", "needs a login with Kerberos"},
 		{"keytab alone", "", "-keytab k", exitUsage, "", "needs -principal"},

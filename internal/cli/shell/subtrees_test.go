@@ -60,7 +60,7 @@ func TestSubtreeWithEphemeral(t *testing.T) {
 		"find -type ephemeral --json": `^{"depth":2,"path":"/a/e","stat":{.*}}\n$`,
 		"cp /a /b":                    "left out: 1, first /a/e\n1 created",
 		"cp /a/e /c":                  "cannot be copied",
-		"cp -f /a /a/e":               "would end with its session",
+		"cp -f /a /a/e":               "when its owner's session ends",
 		"mv /a /c":                    "cannot move /a/e",
 		"import -":                    "Specify a file",
 	} {

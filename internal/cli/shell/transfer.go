@@ -134,10 +134,10 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 func (s *shell) stopped(plan *subtree.Copy, done int, err error) error {
 	s.warn("Stopped after %d of %d changes", done, plan.Summary().Total())
 	if subtree.InDoubt(err) {
-		s.warn("The server may have applied one more batch")
+		s.warn("The last batch of changes was not acknowledged, but the server may have applied it")
 	}
 	if errors.Is(err, subtree.ErrStillGranted) {
-		s.warn("warning: %v. Copy again with -f to remove them.", subtree.ErrStillGranted)
+		s.warn("warning: %v. Copy again with -f to remove those entries.", subtree.ErrStillGranted)
 	}
 	if plan.IsMove() && (done > 0 || subtree.InDoubt(err)) {
 		s.warn("Keep the target: it may have the only copy of some znodes. To finish, run cp -f and then delete the source.")
@@ -149,10 +149,10 @@ func (s *shell) stopped(plan *subtree.Copy, done int, err error) error {
 func withRemedy(err error) error {
 	switch lost, _ := errors.AsType[*subtree.CounterError](err); {
 	case lost != nil && lost.Rise > 0:
-		return badf("%v. Use --max-raise %d to keep the counter, or --no-counters to let sequence numbers repeat, "+
-			"which can lose data.", err, lost.Rise)
+		return badf("%v. Use --max-raise %d to preserve the sequence counter, "+
+			"or --no-counters to let sequence numbers repeat, which can lose data.", err, lost.Rise)
 	case lost != nil:
-		return badf("%v. Log in with -auth or addauth to keep the counter, "+
+		return badf("%v. Log in with -auth or addauth as a user with those permissions, "+
 			"or use --no-counters to let sequence numbers repeat, which can lose data.", err)
 	case errors.Is(err, subtree.ErrDiffers):
 		return badf("%v. Use -f to overwrite it, or -k to keep it.", err)

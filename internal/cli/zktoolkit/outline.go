@@ -74,7 +74,7 @@ func (o *outline) LoadNode(path, data []byte, _ int64, st *proto.StatPersisted) 
 	if slash := strings.LastIndexByte(n.path, '/'); slash >= 0 {
 		parent := o.byPath[n.path[:slash]]
 		if parent == nil {
-			return errors.New("it comes before its parent")
+			return errors.New("the znode appears before its parent in the snapshot")
 		}
 		if old := o.byPath[n.path]; old != nil { // recreated while the snapshot was written
 			parent.children = slices.DeleteFunc(parent.children, func(c *znode) bool { return c == old })
