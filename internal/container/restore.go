@@ -39,8 +39,9 @@ func (c *Container) beginWithBackup(ctx context.Context, cfg *config.Config, d d
 			return FilesError{err}
 		}
 	case cfg.Ensemble.DesiredMembers == nil:
-		return fmt.Errorf("%s needs members.managed to distinguish a new ensemble from a lost volume: "+
-			`remove the variable, and use "paddock restore --to" if the ensemble is new`, image.RestoreFrom)
+		return fmt.Errorf("%s needs members.managed, which is not in effect, to distinguish a new ensemble from a "+
+			`lost volume: remove the variable, and use "paddock restore --to" if the ensemble is new`,
+			image.RestoreFrom)
 	default:
 		c.first = first
 	}

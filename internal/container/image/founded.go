@@ -77,7 +77,7 @@ func (s *Setup) RecordBootstrap(ctx context.Context, serves func() bool, log *sl
 		}
 		if pause == firstPause {
 			log.Warn("cannot record that this ensemble has been bootstrapped; will retry: fix the error, "+
-				"or set members.found=false", "err", err)
+				"or set members.found=false to disable bootstrapping", "err", err)
 		}
 		if !duration.Sleep(ctx, pause) {
 			return

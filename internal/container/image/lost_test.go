@@ -197,7 +197,9 @@ func TestStandaloneRecord(t *testing.T) {
 		if err := os.Remove(root + tc.file); err != nil {
 			t.Fatal(err)
 		}
-		if err := launch(s, cfg); errors.Is(err, datadir.ErrLost) != tc.refused || tc.refused && !strings.HasSuffix(err.Error(), "remove "+root+"/record/served, or the container together with that volume") {
+		if err := launch(s, cfg); errors.Is(err, datadir.ErrLost) != tc.refused || tc.refused &&
+			!strings.HasSuffix(err.Error(),
+				"remove "+root+"/record/served, or remove the container together with the volume that has that file") {
 			t.Errorf("%s: without data: %v", name, err)
 		}
 	}

@@ -19,11 +19,11 @@ func (s *Setup) servedRecords() string {
 	case files == "":
 		return ""
 	case s.configMap() != "":
-		return "the key " + datadir.Served.Key + " of the ConfigMap " + s.configMap() + ", and the pod"
+		return "the key " + datadir.Served.Key + " of the ConfigMap " + s.configMap() + ", and then delete the pod"
 	case s.recordDir() != "":
-		return files + ", or the container together with that volume"
+		return files + ", or remove the container together with the volume that has that file"
 	}
-	return files + ", or the container together with the volume that has that file"
+	return files + ", or remove the container together with the volume that has that file"
 }
 
 // RecordServed writes the record as soon as the standalone server of cfg has something to lose. It looks

@@ -81,7 +81,9 @@ func (w Wanted) passwords(stored map[string][]byte) (map[string][]byte, error) {
 	passwords, earlier := split(stored[w.Key]), split(stored["users"])
 	keepsOrder := len(earlier) <= len(w.Users) && slices.Equal(earlier, w.Users[:len(earlier)])
 	if !keepsOrder || len(passwords) > len(w.Users) {
-		return nil, fmt.Errorf("it has the passwords of %d users %v: add users at the end. To remove or reorder them, give serverPasswords", len(passwords), earlier)
+		return nil, fmt.Errorf("the Secret stores the passwords of %d users %v by position: "+
+			"add new users at the end of the list. To remove or reorder users, set serverPasswords",
+			len(passwords), earlier)
 	}
 	for _, user := range w.Users[len(passwords):] {
 		password := rand.Text()

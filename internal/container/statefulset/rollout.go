@@ -47,7 +47,8 @@ func (c *Controller) replaceFailedPods(ctx context.Context, set *statefulSet) er
 			"to unblock a rollout in which no server is ready", "pod", p.Metadata.Name)
 	}
 	if len(kept) > 0 {
-		return fmt.Errorf(`no server is ready. If the new template repairs that, run "kubectl delete pod %s"`, strings.Join(kept, " "))
+		return fmt.Errorf("no server is ready. If the StatefulSet's updated pod template fixes the cause, "+
+			`run "kubectl delete pod %s"`, strings.Join(kept, " "))
 	}
 	return nil
 }

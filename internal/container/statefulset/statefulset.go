@@ -90,8 +90,8 @@ func (c *Controller) step(ctx context.Context) (subject string, err error) {
 	}
 	switch {
 	case set == nil && leaderless >= adviseAfter:
-		return noLeader, fmt.Errorf("if other pods of %s fail with an outdated template, Kubernetes waits for this one: "+
-			`replace them with "kubectl delete pod"`, c.Name)
+		return noLeader, fmt.Errorf("if other pods of %s are failing with an outdated template, "+
+			`replace them with "kubectl delete pod": Kubernetes will not update them until this pod is ready`, c.Name)
 	case set == nil:
 		return "the StatefulSet cannot be read, so do not shrink it", err
 	case health.Serving:
