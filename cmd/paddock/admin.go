@@ -250,14 +250,15 @@ func (c *controlFlags) warnOfRule(name, text string, servers []control.Settings)
 	case strings.Contains(rule.Who.ID, ";"):
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: put a space or a comma before each limit, not a semicolon.\n", key)
 	case rule.Who.Scheme == limit.Path:
-		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. A limit names the root of a subtree, "+
-			"with the clients' chroot.\n", key, rule.Who.ID)
+		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: there is no znode %s. "+
+			"Specify the full path of the subtree, including any client chroot.\n", key, rule.Who.ID)
 	default:
 		fmt.Fprintf(c.notes, "warning: %s limits nothing yet: no client of the specified servers matches %s:%s.\n",
 			key, rule.Who.Scheme, rule.Who.ID)
 	}
 	if rule.Connections != limit.Unlimited {
-		fmt.Fprintf(c.notes, "%s%s closes connections. If no member admits a client, its session expires, which frees its locks.\n",
+		fmt.Fprintf(c.notes, "%s%s closes connections that exceed the limit. "+
+			"A client that cannot connect to any server loses its session and its locks.\n",
 			config.LimitPrefix, name)
 	}
 }

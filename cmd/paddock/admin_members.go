@@ -35,7 +35,8 @@ type keepFlags struct {
 
 func keepMembersCommand() *cobra.Command {
 	f := keepFlags{timeout: time.Minute}
-	cmd := controlCommand("keep-members ID,...", "remove all other servers from a container ensemble", keepMembersHelp,
+	cmd := controlCommand("keep-members ID,...",
+		"remove all but the listed servers from an ensemble in containers", keepMembersHelp,
 		cobra.ExactArgs(1), f.run, authFlag, dryRunFlag)
 	cmd.Flags().Var((*dial.Timeout)(&f.timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "succeed only when every listed server is a member")
@@ -78,7 +79,8 @@ func (f *keepFlags) run(ctx context.Context, c *controlFlags, args []string) err
 		}
 		return c.out.Members(members)
 	case keep.Once && ctx.Err() == nil:
-		printWarning(fmt.Sprintf("no voter needs to be removed, so not waiting for a leader: %v", err))
+		printWarning(fmt.Sprintf("could not update the membership; continuing, "+
+			"because no voter needs to be removed: %v", err))
 		return nil
 	}
 	return err

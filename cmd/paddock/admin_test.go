@@ -62,7 +62,8 @@ func TestAdminCommands(t *testing.T) {
 	want("set maxClientCnxns=5 --json ANN", 0, `^({"server":.*"key":"maxClientCnxns","value":"5","origin":"change_settings at .*\n){2}$`)
 	want("set limit.app=path:/app writes=5 ANN", 1, "nothing is changed: writes: unknown key; a limit must be one value")
 	want("set limit.app=path:/app,write=5 ANN", 1, `limit.app=path:/app,write=5: "write" is not one of .*; a limit looks like "path:/billing`)
-	want("set limit.app=sasl:app,connections=0 ANN", 0, `^(\S+ +limit.app=sasl:app,connections=0 .*\n){2}.*its session expires, which frees its locks.\n$`)
+	want("set limit.app=sasl:app,connections=0 ANN", 0,
+		`^(\S+ +limit.app=sasl:app,connections=0 .*\n){2}.*loses its session and its locks.\n$`)
 	want("set limit.app=path:/*/jobs,writes=5 ANN", 0, `\nwarning: limit.app limits nothing yet: there is no znode /\*/jobs`)
 	want("set limit.app=sasl:*,writes=5 ANN", 0,
 		`\nwarning: limit.app limits nothing yet: no client .* matches sasl:\*`)

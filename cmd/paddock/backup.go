@@ -81,7 +81,7 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 	f.BoolVar(&b.NoTrial, "no-trial", false, "skip the test restore, which loads the tree into memory")
 	f.BoolVar(&b.Fast, "fast", false, "do not throttle the backup")
 	f.BoolVar(&b.json, "json", false, "print the report as JSON")
-	f.Func("after", "with -: continue an archive that ends at this `ZXID`", func(s string) error {
+	f.Func("after", "make the archive on standard output incremental, after this `ZXID`", func(s string) error {
 		z, err := past.ParseZxid(s)
 		b.after = &z
 		return err

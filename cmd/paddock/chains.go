@@ -56,7 +56,7 @@ func (s *scheduleFlags) check(from, to string) error {
 	case s.given() && to == "-":
 		return errors.New("--every and --keep-for need a directory or s3://BUCKET/PREFIX")
 	case s.every > 0 && from == "-":
-		return errors.New("--every cannot read standard input again")
+		return errors.New("--every cannot be combined with --from -, because standard input can be read only once")
 	case s.every == 0 && s.metrics != "":
 		return errors.New("--metrics needs --every")
 	case s.dryRun && s.keepFor == 0:

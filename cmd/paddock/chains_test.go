@@ -111,7 +111,8 @@ func TestVerifyChecksEveryChain(t *testing.T) {
 	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "*no logs*", "backup=full *")
 	snapshots, _ := filepath.Glob(filepath.Join(to, "*", "snapshot.1"))
 	editFile(t, snapshots[0], halve)
-	wantPast(t, dataWithZnodes(t, 20), "backup --keep-for 1h "+to, 0, "*a new chain is needed: *cut short*", "*no logs*", "backup=full *")
+	wantPast(t, dataWithZnodes(t, 20), "backup --keep-for 1h "+to, 0, "*new chain with a full backup: *cut short*",
+		"*no logs*", "backup=full *")
 	wantPast(t, "nowhere", "backup --dry-run --keep-for 1h "+to, 0, "target=* keep_since=* chains_given_up=0")
 	wantPast(t, to, "backup verify", 1, "chain=*/000001-*", "chain=*/000002-*", "first=0x1 *", "status=ok *znodes=2*", "paddock: */000001-*cut short*")
 }
@@ -141,7 +142,7 @@ func TestWrongCommandLinesOfSchedules(t *testing.T) {
 		wantPast(t, to, "backup "+flags, 2, "*"+want+"*")
 	}
 	wantPast(t, dataWithZnodes(t, 1), "backup --every 1h s3:/bucket", 1, "*is s3://BUCKET/PREFIX*")
-	wantPast(t, dataWithZnodes(t, 1), "restore --to s3://bucket", 2, "*--to takes no URL*")
+	wantPast(t, dataWithZnodes(t, 1), "restore --to s3://bucket", 2, "*--to must be *not a URL*")
 }
 
 func TestS3IsASourceOfEveryCommand(t *testing.T) {

@@ -274,7 +274,8 @@ func (o *consoleFlags) openLogs(stderr io.Writer) (flush func(), err error) {
 		return func() { messages.Flush(flushTime) }, nil
 	}
 	if info, err := os.Stat(o.writeLog); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("the console reads %s at its start, so it must be a file", o.writeLog)
+		return nil, fmt.Errorf("--write-log %s must be a regular file, because the console reads it back at startup",
+			o.writeLog)
 	}
 	file, err := logging.NewFile(audit.WriteLogFiles(o.writeLog), func(err error) {
 		o.Log.Warn("cannot write to the --write-log file", "err", err)

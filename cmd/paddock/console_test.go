@@ -190,7 +190,7 @@ func TestConsoleRefusesToStart(t *testing.T) {
 		"--listen=":                              "--listen must be HOST:PORT",
 		"--path-prefix zk":                       "must be like /zk",
 		"--allow-host http://a":                  "without a scheme",
-		"--write-log .":                          "must be a file",
+		"--write-log .":                          "must be a regular file",
 		"--write-log " + secretFile(t, "a=b"):    "was not written by --write-log",
 		"--max-sessions 0":                       "must be positive",
 		"--https-cert a.pem":                     "--https-keystore is missing",

@@ -118,7 +118,8 @@ func TestZeroIsAnAgeInEveryCommand(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"history /", "log print"} {
 		out, _ := paddock(append(strings.Fields(command), "--from", t.TempDir(), "--since", "0")...).CombinedOutput()
-		if !strings.HasPrefix(string(out), "paddock: warning: --since 0 is an age") || strings.Contains(string(out), "invalid") {
+		if !strings.HasPrefix(string(out), "paddock: warning: --since 0 means") ||
+			strings.Contains(string(out), "invalid") {
 			t.Errorf("%s: %q", command, out)
 		}
 	}

@@ -29,7 +29,7 @@ type pastFlags struct {
 
 func historyCommand() *cobra.Command {
 	var opt pastFlags
-	cmd := pastCommand(&opt, opt.history, "the logs do not cover the range", &cobra.Command{
+	cmd := pastCommand(&opt, opt.history, "the transaction logs do not cover the requested range", &cobra.Command{
 		Use:     "history PATH",
 		Short:   "print who changed a znode or its descendants, and when",
 		Example: "  paddock history /config --from /etc/zookeeper/zoo.cfg --since 2h",

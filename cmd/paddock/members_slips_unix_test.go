@@ -151,7 +151,7 @@ func TestMembersStayWithoutADowngradeGuard(t *testing.T) {
 	blocker := p.all[2].dir + "/data/myid.tmp"
 	must(t, os.Mkdir(blocker, 0o700))
 	p.roll(2)
-	p.cannotKeep("server 2 cannot replace its file myid", "1,2")
+	p.cannotKeep("server 2 cannot write the downgrade guard", "1,2")
 
 	p.kill(2)
 	for _, c := range []struct {
@@ -234,7 +234,7 @@ func TestProposedVoterStartsAfterItsListHasLostIt(t *testing.T) {
 	p.start(1, 2)
 	p.serve(1, 2)
 	p.have(1, 1)
-	if !strings.Contains(p.log(2), "is using its previous line") {
+	if !strings.Contains(p.log(2), "is using its line from an earlier membership") {
 		t.Error("server 2 does not say that its list lacks it")
 	}
 }

@@ -274,7 +274,7 @@ func TestContainersGrowAndShrink(t *testing.T) {
 	// An operator removes members that the list still names, also the leader.
 	p.keep("would remove [1 2]; voters [3 4 5]", "3,4,5", "--dry-run")
 	p.cannotKeep("too few of the servers [6 7]", "6,7")
-	p.cannotKeep("names a server that the leader does not know", "3,4,55")
+	p.cannotKeep("includes a server ID that the leader does not know", "3,4,55")
 	p.keep("removed [1 2]; voters [3 4 5]", "3,4,5")
 	p.keep("removed []; voters [3 4 5]", "3,4,5")
 	p.roll(1, 3, 4, 5)

@@ -98,7 +98,7 @@ func queryFlags(cmd *cobra.Command, q *past.Query) {
 		case "now": // the zero Moment would set no limit
 			s = "0s"
 		case "0":
-			printWarning("--since 0 is an age, and means now; 0x0 is the beginning")
+			printWarning(`--since 0 means "0 seconds ago"; to start from the first transaction, use --since 0x0`)
 		}
 		return q.Since.Set(s)
 	})

@@ -39,8 +39,8 @@ func checkDefaultSource(ctx context.Context, files *past.Files, addr string, set
 func errNotDefault(files *past.Files, addr string) error {
 	return &sourceError{
 		cause: fmt.Errorf("the server at %s does not use %s", addr, files.DataDir),
-		advice: ", the default of --from: set --from to that server's zoo.cfg or data directory, " +
-			"or to this directory to use it anyway",
+		advice: ", the default of --from: set --from to the server's zoo.cfg or data directory, " +
+			"or pass the default explicitly to use it anyway",
 	}
 }
 

@@ -85,7 +85,7 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 	}
 	if r.path != "" && r.to == "" && len(r.admin) == 0 {
 		if r.expireSessions {
-			return errors.New("--expire-sessions is for --to and --admin: --path restores no sessions")
+			return errors.New("--expire-sessions requires --to or --admin: --path does not restore sessions")
 		}
 		return r.checkWrite(cmd, r.path)
 	}
@@ -93,7 +93,7 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if store.IsURL(r.to) {
-		return errors.New("--to takes no URL: it names the directories of a server, and --from the backup")
+		return errors.New("--to must be a server's data directory, not a URL: pass the backup's URL with --from")
 	}
 	// The default of --from must not replace the data of some other server.
 	if (r.to == "") == (len(r.admin) == 0) || !cmd.Flags().Changed("from") {

@@ -132,7 +132,7 @@ func TestRootFollowsNoLinkOfTheUser(t *testing.T) {
 		if strings.Contains(line, "--output") {
 			status = 2
 		}
-		h.run(0, line, status, "out is a link to ../etc, where user 54321")
+		h.run(0, line, status, "out is a link to ../etc, but user 54321")
 	}
 	if written, _ := os.ReadDir(h.path("etc")); len(written) > 0 {
 		t.Errorf("root has written %v", written)

@@ -87,7 +87,8 @@ func runTemporary(cmd *cobra.Command, args []string, f serverFlags) (err error) 
 	f.ready = func(client net.Addr, adminURL string) error {
 		admin, err := url.Parse(adminURL)
 		if client == nil || adminURL == "" || err != nil {
-			return &exitError{2, errors.New("--temporary needs a client port without TLS and the admin server, but one of them is not open")}
+			return &exitError{2, errors.New("--temporary needs a client port without TLS and the admin server, " +
+				"but one of them is not listening: check clientPort and admin.enableServer")}
 		}
 		// After a restart, the clients must find the server where it was.
 		_, keys["clientPort"], _ = net.SplitHostPort(client.String())

@@ -178,7 +178,8 @@ func confirm(ctx context.Context, prompt *terminal.Prompter) error {
 }
 
 func waitForCancel(ctx context.Context) error {
-	fmt.Fprintf(os.Stderr, "Continuing in %.0f seconds. Press Ctrl-C to cancel; -i offers a choice.\n", cancelTime.Seconds())
+	fmt.Fprintf(os.Stderr, "Continuing in %.0f seconds. Press Ctrl-C to cancel, "+
+		"and rerun with -i to be asked first.\n", cancelTime.Seconds())
 	select {
 	case <-time.After(cancelTime):
 		return nil

@@ -143,7 +143,7 @@ func TestWrongCommandLinesOfUndo(t *testing.T) {
 		"undo /a --since 1m --max-request 0":        "positive",
 		"undo /a --since 1m -i --from - --server h": "both need standard input",
 		"restore --from - --to e -i":                "both need standard input",
-		"restore --path /a --expire-sessions":       "is for --to and --admin",
+		"restore --path /a --expire-sessions":       "requires --to or --admin",
 		"restore --path /a --server h:1":            "give both",
 		"restore --from d --path /a --to e":         "--path is for a subtree",
 		"restore --from d --path= --admin h:1":      "--path is for a subtree",
