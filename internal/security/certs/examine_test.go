@@ -85,7 +85,7 @@ func TestStartAndReloadWarnOfAFailedHandshake(t *testing.T) {
 		synctest.Wait()
 		s.wantLines(t, 1, `not for the host \"192.0.2.1\"`)
 		write(t, settings.KeyStore.Location, text(ca.Issue("own", certtest.Hosts("192.0.2.1"), usedFor(x509.ExtKeyUsageServerAuth)).KeyStore(certtest.PEM)))
-		advance(t, 2 * pollInterval)
+		advance(t, 2*pollInterval)
 		s.wantLines(t, 1, "lacks clientAuth")
 	})
 }

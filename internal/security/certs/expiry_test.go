@@ -39,9 +39,9 @@ func TestTrustedCertificatesAreWatched(t *testing.T) {
 		s := open(t, settings)
 		s.wantTrustEnd(t, clients.Leaf)
 		s.wantLines(t, 0, "WARN")
-		advance(t, 2 * day)
+		advance(t, 2*day)
 		s.wantLines(t, 2, `subject="CN=clients"`)
-		advance(t, 29 * day)
+		advance(t, 29*day)
 		s.wantLines(t, 1, "a trusted certificate has expired")
 
 		unused := settings

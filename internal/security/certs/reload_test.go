@@ -84,7 +84,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		s, path := open(t, settings), settings.KeyStore.Location
 		uses := func(s *logged, want string) {
 			t.Helper()
-			advance(t, 2 * pollInterval)
+			advance(t, 2*pollInterval)
 			if leaf := s.stores.Load().server.own[0].Leaf; leaf.Subject.CommonName != want || !s.NotAfter().Equal(leaf.NotAfter) {
 				t.Fatalf("uses %s until %s, want %s", leaf.Subject, s.NotAfter(), want)
 			}
@@ -97,7 +97,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		s.wantLines(t, 1, "reloaded")
 
 		wantError(t, os.Rename(ca.Issue("renamed").KeyStore(certtest.JKS), path), "")
-		advance(t, 10 * pollInterval)
+		advance(t, 10*pollInterval)
 		uses(s, "in place")
 		s.wantLines(t, 1, "password is wrong")
 		write(t, settings.KeyStore.PasswordPath, certtest.Password)
@@ -106,7 +106,7 @@ func TestReloadFollowsTheFiles(t *testing.T) {
 		soon := func(c *x509.Certificate) { c.NotBefore = time.Now().Add(5 * pollInterval) }
 		write(t, path, text(ca.Issue("early", soon).KeyStore(certtest.PEM)))
 		uses(s, "renamed")
-		advance(t, 5 * pollInterval)
+		advance(t, 5*pollInterval)
 		uses(s, "early")
 
 		other := certtest.NewCA(t)
@@ -125,11 +125,11 @@ func TestExpiryIsAWarningEachDay(t *testing.T) {
 		settings := settingsOf(ca, ca.Issue("server", certtest.Expires(time.Now().Add(30*day+time.Hour))))
 		s := open(t, settings)
 		s.wantLines(t, 0, warning)
-		advance(t, 2 * day)
+		advance(t, 2*day)
 		s.wantLines(t, 2, warning)
 		s.wantLines(t, 2, settings.KeyStore.Location)
 		open(t, settings).wantLines(t, 1, warning)
-		advance(t, 29 * day)
+		advance(t, 29*day)
 		s.wantLines(t, 1, "has expired")
 	})
 }
@@ -158,7 +158,7 @@ func TestTwoFilesAreReloadedAsAPair(t *testing.T) {
 		s, next := open(t, settings), pairOf(t, own)
 		uses := func(want string) {
 			t.Helper()
-			advance(t, 5 * pollInterval)
+			advance(t, 5*pollInterval)
 			if k := s.stores.Load().server.own[0]; k.Leaf.Subject.CommonName != want || !certifies(k.Leaf, k.PrivateKey.(crypto.Signer)) {
 				t.Fatalf("uses %s, want %s with its key", k.Leaf.Subject, want)
 			}
