@@ -47,7 +47,7 @@ func revalidatedPacket(session int64, valid bool) proto.Packet {
 func checkRequest(p *proto.Packet) error {
 	switch {
 	case p.Type == proto.PacketRevalidate && len(p.Data) != revalidateBytes:
-		return fmt.Errorf("it sent a REVALIDATE of %d bytes", len(p.Data))
+		return fmt.Errorf("it sent a malformed REVALIDATE packet of %d bytes", len(p.Data))
 	case p.Type != proto.PacketRevalidate && len(p.Data) < requestHead:
 		return fmt.Errorf("it sent a request of %d bytes", len(p.Data))
 	}

@@ -132,6 +132,6 @@ func (n *node) reply(link zab.LinkID, p *proto.Packet) {
 	case p.Type == proto.PacketRevalidate && len(p.Data) == revalidatedBytes:
 		n.opt.Pipeline.Revalidated(sessionOf(p), p.Data[8] != 0)
 	default:
-		n.links.Close(link, fmt.Sprintf("the leader sent a REVALIDATE of %d bytes", len(p.Data)))
+		n.links.Close(link, fmt.Sprintf("the leader sent a malformed REVALIDATE packet of %d bytes", len(p.Data)))
 	}
 }

@@ -192,7 +192,7 @@ func (s *source) ownReport(ctx context.Context) (r usage.Report, err error) {
 	text, err := s.client.Ask(ctx, s.addr, "tops")
 	if err == nil {
 		if err := json.Unmarshal([]byte(text), &r); err != nil {
-			return r, fmt.Errorf("the response to tops: %w", err)
+			return r, fmt.Errorf("invalid response to the four-letter word tops: %w", err)
 		}
 	}
 	if s.owner != nil && (words.Refused(err) || hidesNames(r)) {
