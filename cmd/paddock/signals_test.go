@@ -132,7 +132,8 @@ func crashServers(t *testing.T) (longest time.Duration) {
 				t.Errorf("the server ended with %v, want SIGABRT", server.ProcessState)
 			}
 			log.Await(t, want)
-			log.Await(t, ".runServer(")
+			// The main goroutine may still be running on another thread, and Go then lists it without its frames.
+			log.Await(t, "goroutine 1 ")
 		})
 	}
 	return longest
