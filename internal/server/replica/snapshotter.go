@@ -255,7 +255,7 @@ func (s *Snapshotter) purges() {
 func (s *Snapshotter) expire() {
 	defer s.measureRoom()
 	if err := s.store.ExpireKept(time.Now()); err != nil {
-		s.opt.Logger.Error("failed to delete expired copies of replaced data in .paddock.kept", "err", err)
+		s.opt.Logger.Error("failed to delete expired copies of data that a restore or resync replaced", "err", err)
 	}
 	if s.busy.TryLock() { // otherwise, and on a failure, the last result stays
 		defer s.busy.Unlock()
