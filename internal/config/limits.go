@@ -137,7 +137,7 @@ func setFigure(rule *limit.Rule, name, value string) error {
 		rule.Bytes = n
 	case "connections":
 		if rule.Who.Scheme == limit.Path {
-			return errors.New("connections= works only with ip:, sasl:, x509: or digest:, not with path:")
+			return errors.New("connections= works only with ip:, sasl:, x509: or digest:, not with a path")
 		}
 		if n < 0 {
 			return errors.New("connections must be a whole number, 0 or more")

@@ -60,7 +60,7 @@ func TestWrongLimitRules(t *testing.T) {
 		"limit.a=path:/a bytes=0":           "above 0",
 		"limit.a=path:/a bytes=5T":          "K, M or G",
 		"limit.a=path:/a writes=1 writes=2": "twice",
-		"limit.a=path:/a connections=1":     "not with path:",
+		"limit.a=path:/a connections=1":     "not with a path",
 		"limit.a=ip:1.2.3.4 connections=-1": "0 or more",
 		"limit.a=ip:host.example.com":       "ip:ADDRESS/BITS",
 		"limit.a=ip:10.0.0.1:4242":          "ip:ADDRESS/BITS",
