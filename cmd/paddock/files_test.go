@@ -31,7 +31,10 @@ func TestMoreClientsThanFiles(t *testing.T) {
 		defer nc.Close()
 	}
 	for i := range writes {
-		if _, err := c.Set(ctx, "/", nil, -1); err != nil {
+		ctx, cancel := context.WithTimeout(t.Context(), patience) // on a busy machine, all writes together take longer
+		_, err := c.Set(ctx, "/", nil, -1)
+		cancel()
+		if err != nil {
 			t.Fatalf("write %d: %v", i, err)
 		}
 	}
