@@ -24,6 +24,7 @@ func playInImage(t *testing.T) {
 		}
 	}
 	t.Run("Restore to a point in time", func(t *testing.T) { goBackInImage(newImageDrill(t, recoverPage)) })
+	t.Run("Roll back a subtree with SASL", func(t *testing.T) { rollBackWithSASL(newImageDrill(t, recoverPage)) })
 	t.Run("Fail over to another data center", func(t *testing.T) { loseSiteInImage(newImageDrill(t, recoverPage)) })
 	for heading, play := range complaints {
 		t.Run(heading, func(t *testing.T) { newImageDrill(t, applicationsPage).run(heading, play) })
@@ -68,6 +69,19 @@ func goBackInImage(d *drill) {
 		}
 	}
 	d.write()
+}
+
+func rollBackWithSASL(d *drill) {
+	const logins = "ZOO_SERVER_USERS=shop\nZOO_SERVER_PASSWORDS=secret\nZOO_CLIENT_USER=shop\nZOO_CLIENT_PASSWORD=secret"
+	must(d.t, d.shell.take(step{file: "variables", text: "ZOO_ENABLE_AUTH=yes\n" + logins}, false))
+	d.startHosts()
+	const exec = "$ docker compose exec zoo1 "
+	d.do(exec + "zkCli.sh create /config right sasl:shop:cdrwa\n…")
+	d.nowIs("BEFORE")
+	d.do(exec + "zkCli.sh set /config wrong\n…")
+	d.do(exec + "paddock restore --path /config --at BEFORE --from /conf/zoo.cfg --server localhost:2181 " +
+		"--jaas /conf/.paddock.jaas\n…")
+	d.do(exec + "zkCli.sh get /config\n…\nright\n…")
 }
 
 func loseSiteInImage(d *drill) {
