@@ -31,7 +31,7 @@ func Main() {
 	w.Last = true
 	if w.reports.Encode(w.report) != nil && w.Escaped { // the caller is gone, and cannot say it
 		fmt.Fprintf(os.Stderr, "%s: %s started a background process that is still running and cannot be found: "+
-			"stop it manually", guardName, os.Args[4])
+			"stop it manually\n", guardName, os.Args[4])
 	}
 	os.Exit(0)
 }
