@@ -88,7 +88,7 @@ func TestKerberosLogin(t *testing.T) {
 			clients.Wait()
 			wantError(t, converse(l.Client(t.Context(), "zookeeper/other"), a.Server()), "S_PRINCIPAL_UNKNOWN")
 			l.Close()
-			wantError(t, converse(l.Client(t.Context(), service), a.Server()), "closed")
+			wantError(t, converse(l.Client(t.Context(), service), a.Server()), errClosed.Error())
 		})
 	}
 }
