@@ -403,7 +403,9 @@ func TestContainersLoseVolumes(t *testing.T) {
 	p.size = 3
 	p.start(2, 3)
 	for _, id := range []int{2, 3} {
-		servertest.Await(t, "a replaced server to stay out", func() bool { return strings.Contains(p.log(id), "a recovery has replaced that with lineage") })
+		servertest.Await(t, "a replaced server to stay out", func() bool {
+			return strings.Contains(p.log(id), "a recovery has replaced this server's ensemble; this server has")
+		})
 	}
 	p.have(1, 1)
 

@@ -113,7 +113,7 @@ func TestReplacedServerIsNotCalledAnotherHistory(t *testing.T) {
 		c.staysOut(1, wasReplaced)
 		c.kill(survivors...)
 		c.Start(2)
-		c.said(2, "server 1 has the same lineage (cluster ID), and reports that a recovery replaced their ensemble")
+		c.said(2, "server 1 reports that a recovery replaced the ensemble that both servers belong to; this server has")
 		if log := c.Server(2).Log.String(); strings.Contains(log, "has a different lineage") {
 			t.Error(log)
 		}

@@ -27,7 +27,7 @@ import (
 // In these tests the servers 1 to 3 stand at the site that is lost, and 4 and 5 at the other.
 var lostSite, survivors = []int{1, 2, 3}, []int{4, 5}
 
-const wasReplaced = "a recovery has replaced that with lineage"
+const wasReplaced = "a recovery has replaced this server's ensemble; this server has"
 
 // twoSites returns a running ensemble with the znode /before.
 func twoSites(t *testing.T, roles, extra string) *cluster {
@@ -195,7 +195,7 @@ func TestLostSiteReturnsAndStaysOut(t *testing.T) {
 
 			c.Start(lostSite...)
 			for _, sid := range lostSite {
-				c.staysOut(sid, wasReplaced)
+				c.staysOut(sid, "mismatch: "+wasReplaced) // status shows only the first clause in the server's row
 			}
 			c.kill(1, 2, 3, 4, 5)
 			c.Start(lostSite...) // a majority that hears no survivor

@@ -84,8 +84,9 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 	if inContainer {
 		takeBack = `stop the recovered servers, and run "paddock container recover --take-back" in this container`
 	}
-	text = fmt.Sprintf("this server has %s; a recovery has replaced that with lineage (cluster ID) %s after zxid %s, "+
-		"as reported by server %d", own, r.ID, r.At, r.Server)
+	text = fmt.Sprintf("a recovery has replaced this server's ensemble; this server has %s; "+
+		"the recovery started lineage (cluster ID) %s after zxid %s, as reported by server %d",
+		own, r.ID, r.At, r.Server)
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
@@ -97,9 +98,9 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 
 // ExplainHearsay is like Explain, for a server that knows of the successor only from another replaced server.
 func (r Replacement) ExplainHearsay(otherName string, own Card) (text, step string) {
-	text = fmt.Sprintf("this server has %s; %s has the same lineage (cluster ID), "+
-		"and reports that a recovery replaced their ensemble with lineage %s after zxid %s",
-		own, otherName, r.ID, r.At)
+	text = fmt.Sprintf("%s reports that a recovery replaced the ensemble that both servers belong to; "+
+		"this server has %s; the recovery started lineage (cluster ID) %s after zxid %s",
+		otherName, own, r.ID, r.At)
 	return text, fmt.Sprintf("Stop this server, or restore its connectivity to server %d of the recovered ensemble. Keep its files.", r.Server)
 }
 
