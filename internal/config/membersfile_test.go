@@ -7,25 +7,34 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
-// keptVolume has the members 1 and 2, and a list of three. It returns a function that starts on it.
-func keptVolume(t *testing.T, currentEpoch string) func() (*Config, *MembersFile) {
+// managedVolume writes the files of server 1, with further lines in its zoo.cfg, and returns the path of that file.
+func managedVolume(t *testing.T, members datadir.MembersNote, currentEpoch, lines string) string {
 	dir := t.TempDir()
 	write := func(name, text string) error { return os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600) }
-	note, _ := json.Marshal(datadir.MembersNote{Committed: "server.1=10.0.0.1:2888:3888\nserver.2=10.0.0.2:2888:3888\nversion=100000001"})
+	note, _ := json.Marshal(members)
+	const settings = "\ntickTime=2000\ninitLimit=5\nsyncLimit=2\nmembers.managed=true\n"
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "version-2"), 0o700), write("myid", "1"),
 		write("version-2/.paddock.members", string(note)), write("version-2/currentEpoch", currentEpoch),
-		write("zoo.cfg", "dataDir="+filepath.ToSlash(dir)+"\nclientPort=2181\ntickTime=2000\ninitLimit=5\nsyncLimit=2\nmembers.managed=true\n"+
-			"server.1=0.0.0.0:2888:3888\nserver.2=10.0.0.2:2888:3888\nserver.3=10.0.0.3:2888:3888\n")); err != nil {
+		write("zoo.cfg", "dataDir="+filepath.ToSlash(dir)+settings+lines)); err != nil {
 		t.Fatal(err)
 	}
+	return filepath.Join(dir, "zoo.cfg")
+}
+
+// keptVolume has the members 1 and 2, and a list of three. It returns a function that starts on it.
+func keptVolume(t *testing.T, currentEpoch string) func() (*Config, *MembersFile) {
+	note := datadir.MembersNote{Committed: "server.1=10.0.0.1:2888:3888\nserver.2=10.0.0.2:2888:3888\nversion=100000001"}
+	file := managedVolume(t, note, currentEpoch,
+		"server.1=0.0.0.0:2888:3888;2181\nserver.2=10.0.0.2:2888:3888\nserver.3=10.0.0.3:2888:3888\n")
 	return func() (*Config, *MembersFile) {
-		c, err := Load(Source{File: filepath.Join(dir, "zoo.cfg")})
+		c, err := Load(Source{File: file})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,5 +80,35 @@ func TestForcedMembersReplaceAProposal(t *testing.T) {
 	}
 	if c, _ = start(); c.Voters() != 3 || c.Ensemble.Seen != nil {
 		t.Errorf("the members are %s, and %v are proposed", c.Ensemble.Members, c.Ensemble.Seen)
+	}
+}
+
+// Up to 0.8.0, a server stored the addresses of its first leader's list. Here that was server 2, behind NAT.
+func TestListedAddressesReplaceStoredOnes(t *testing.T) {
+	const (
+		stored = "server.1=host1:2889:3889:participant;0.0.0.0:2182\nserver.2=0.0.0.0:2888:3888:observer\n"
+		listed = "server.1=0.0.0.0:2888:3888;2181\nserver.2=host2:2890:3890\n"
+		second = "server.2=host2:2890:3890:observer\n"
+	)
+	for _, tc := range []struct{ name, stored, settings, want string }{
+		{"published ports", stored, "", "server.1=0.0.0.0:2888:3888:participant;0.0.0.0:2181\n" + second},
+		{"a name with the same ports", strings.Replace(stored, "2889:3889", "2888:3888", 1), "",
+			"server.1=host1:2888:3888:participant;0.0.0.0:2181\n" + second},
+		{"a reconfig has moved the server", stored, "reconfigEnabled=true\n",
+			"server.1=host1:2889:3889:participant;0.0.0.0:2182\n" + second},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			note := datadir.MembersNote{Committed: tc.stored + "version=1", Seen: tc.stored + "version=2"}
+			c, err := Load(Source{File: managedVolume(t, note, "3\n", tc.settings+listed)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := c.Ensemble.Members.String(); got != tc.want+"version=1" {
+				t.Errorf("the membership is\n%s\nwant\n%s", got, tc.want)
+			}
+			if got := c.Ensemble.Seen.String(); tc.settings == "" && got != tc.want+"version=2" {
+				t.Errorf("the proposed membership is\n%s\nwant\n%s", got, tc.want)
+			}
+		})
 	}
 }

@@ -152,7 +152,6 @@ func (s *Server) moveClientPorts(to quorum.Member) bool {
 	<-s.wired
 	c := &s.ports
 	switch { // close first, because the other port may move to the freed address
-	case !s.cfg.Ensemble.ReconfigEnabled: // the line comes from another member's list, which may be outdated
 	case to.Client == nil && to.Secure != nil && c.line.Client != nil:
 		s.closePort(&c.plain, &c.secure)
 	case to.Secure == nil && to.Client != nil && c.line.Secure != nil:
