@@ -7,15 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
 const (
-	adviceMembers = "First resolve any finding about different lineages (cluster IDs). " +
-		"Give all servers the same server.N lines, and restart them one at a time. " +
-		"Add or remove only one voter in each round, or you risk a split brain."
 	adviceSplitBrain = "Each side may have writes that the other lacks. Back up both with " + lineage.BackupCommand + ", determine which one the clients need, " +
 		"and stop the other. Only then move the stopped side's version-2 directories away and correct the server.N lines. " +
 		"See docs/operate/ensembles.md#split-brain."
@@ -102,60 +98,6 @@ func (e *exam) compareSettings(s *server, earlier []*server) {
 			return
 		}
 	}
-}
-
-// compareLists compares each list with the most common one, and with the server's own file.
-func (e *exam) compareLists(members []*server) {
-	members = slices.DeleteFunc(slices.Clone(members), func(s *server) bool { return s.members() == nil })
-	failback := e.hasError(nil, "lineage") && slices.ContainsFunc(members, func(s *server) bool {
-		return s.wasReplaced() || slices.ContainsFunc(members, s.survived)
-	})
-	if len(members) == 0 || failback || e.hasKind(splitBrain) { // their advice covers the lists
-		return
-	}
-	kind, advice := listMismatch, adviceMembers
-	if len(e.withRole("leader")) > 1 { // equal lists would give up the writes of one side
-		kind, advice = twoLeaders, adviceTwoLeaders
-	}
-	agreeing := func(s *server) (n int) {
-		for _, other := range members {
-			if e.differences(s.members(), other.members()) == "" {
-				n++
-			}
-		}
-		return n
-	}
-	common := slices.MaxFunc(members, func(a, b *server) int { return agreeing(a) - agreeing(b) })
-	for _, s := range members {
-		if diff := e.differences(s.members(), common.members()); diff != "" {
-			e.find(failure, "members", s, "%s has a different membership: %s", common, diff).adviseAs(kind, advice)
-		}
-		if s.cfg == nil {
-			continue
-		}
-		if diff := e.differences(s.members(), s.cfg.Ensemble.Members); diff != "" {
-			e.find(warning, "members", s, "the membership in the file differs from the running server's: %s", diff).
-				advise("Restart the server if the file is right. Otherwise correct it before the next start.")
-		}
-	}
-}
-
-// differences describes how other differs from own. It compares hosts only if both resolve and
-// neither is relative to its machine.
-func (e *exam) differences(own, other *quorum.Config) string {
-	found := own.Against(other)
-	for _, m := range own.Members {
-		theirs, ok := other.Member(m.ID)
-		absolute := m.Reach() == quorum.Network && theirs.Reach() == quorum.Network
-		same := func(a, b quorum.Addr) bool {
-			return a.QuorumPort == b.QuorumPort && a.ElectionPort == b.ElectionPort &&
-				(!absolute || e.sameHost(a.Host, b.Host) || e.resolve(a.Host) == nil || e.resolve(b.Host) == nil)
-		}
-		if ok && !slices.EqualFunc(m.Addrs, theirs.Addrs, same) {
-			found = append(found, fmt.Sprintf("%s is %s there and %s here", label(m.ID), theirs, m))
-		}
-	}
-	return strings.Join(found, "; ")
 }
 
 // compareEpochs finds rival leaders, and members that refuse the leader for its epoch.
