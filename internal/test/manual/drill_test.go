@@ -29,6 +29,9 @@ type drill struct {
 	values  map[string]string // for a zxid, session or time that the page prints, the one of this run
 	played  []string          // the headings of the cases
 	writers []*writer
+
+	settings  string     // further lines for every zoo.cfg
+	afterStep func(step) // if not nil, follow calls it after each printed command
 }
 
 // newDrill returns a drill in which nothing runs yet, except an empty store for backups.
@@ -64,7 +67,7 @@ func (d *drill) configure(lines string, hosts ...int) {
 	for _, host := range hosts {
 		// Without quick failover, a stall of the machine costs no leader.
 		text := printed + "\nclientPortAddress=localhost\nadmin.serverAddress=localhost\nmetricsProvider.httpHost=localhost" +
-			"\nquickFailover=false\nforceSync=no\npreAllocSize=0\n" + lines
+			"\nquickFailover=false\nforceSync=no\npreAllocSize=0\n" + d.settings + lines
 		must(d.t, d.shell.take(step{file: fmt.Sprintf("zk%d/etc/zoo.cfg", host), text: d.onHost(host, text)}, false))
 		must(d.t, d.shell.take(step{file: fmt.Sprintf("zk%d/data/myid", host), text: fmt.Sprint(host)}, false))
 	}
@@ -104,16 +107,16 @@ func (d *drill) nowIs(printed string) {
 func (d *drill) follow(heading string) {
 	d.t.Helper()
 	d.played = append(d.played, heading)
-	d.play(d.page, casesOfPage(d.t, d.page)[heading])
+	d.play(d.page, casesOfPage(d.t, d.page)[heading], d.afterStep)
 }
 
 // do plays commands that are written as in a console block of the page.
 func (d *drill) do(transcript string) {
 	d.t.Helper()
-	d.play("the test's commands", "```console\n"+transcript+"\n```")
+	d.play("the test's commands", "```console\n"+transcript+"\n```", nil)
 }
 
-func (d *drill) play(name, text string) {
+func (d *drill) play(name, text string, afterStep func(step)) {
 	d.t.Helper()
 	steps, err := parse(text)
 	must(d.t, err)
@@ -122,6 +125,9 @@ func (d *drill) play(name, text string) {
 			if err := d.take(int(host[2]-'0'), st, showsStatus(steps, i)); err != nil {
 				d.t.Fatalf("%s, on %s, %v", name, host, err)
 			}
+		}
+		if afterStep != nil {
+			afterStep(st)
 		}
 	}
 }

@@ -232,8 +232,16 @@ func replaceEnsemble(d *drill, heading string) {
 	d.writers = append(d.writers, old...)
 }
 
-// loseSite returns the writer whose writes have not left the lost site. Of the survivors, zk4 has the newer data.
+// loseSite is crashSite, followed by the failover.
 func loseSite(d *drill) *writer {
+	stranded := crashSite(d)
+	d.follow("Fail over to another data center")
+	d.hosts = []int{4, 5}
+	return stranded
+}
+
+// crashSite returns the writer whose writes have not left the lost site. Of the survivors, zk4 has the newer data.
+func crashSite(d *drill) *writer {
 	d.hosts = []int{1, 2, 3, 4, 5}
 	d.configure("server.4=zk4.example.com:2888:3888:observer\nserver.5=zk5.example.com:2888:3888:observer", d.hosts...)
 	d.do("zk1,zk2,zk3,zk4,zk5$ systemctl start paddock")
@@ -244,8 +252,6 @@ func loseSite(d *drill) *writer {
 	d.do("zk4$ systemctl stop paddock")
 	stranded := d.failWhileWriting("crash 1 2 3")
 	d.do("zk4,zk5$ systemctl start paddock")
-	d.follow("Fail over to another data center")
-	d.hosts = []int{4, 5}
 	return stranded
 }
 
@@ -348,6 +354,7 @@ func loseTwoVolumes(d *drill, heading string) {
 	d.do("$ docker compose stop zoo1")
 	d.failWhileWriting("lose 2 3")
 	d.follow(heading)
+	d.do("$ tar -tf zoo1.tar\n…\n…log.…\n…")
 }
 
 // recoverZoo1 lets zoo1 continue alone while the others are only stopped.

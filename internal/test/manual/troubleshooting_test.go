@@ -125,6 +125,6 @@ func playEntry(t *testing.T, bin, pattern, entry string) {
 	must(t, d.shell.take(step{file: "message", text: pattern}, false))
 	d.startHosts()
 	d.write()
-	d.play(troublesFile, entry)
+	d.play(troublesFile, entry, nil)
 	d.write()
 }

@@ -67,12 +67,16 @@ func (w *writer) run(ctx context.Context, client *zk.Client, prefix string) {
 	for n := 0; ctx.Err() == nil; n++ {
 		path := fmt.Sprint(prefix, n)
 		if _, err := client.Create(ctx, path, []byte(path), closedBy(teams[n%len(teams)]), 0); err == nil {
-			w.mu.Lock()
-			w.acknowledged = append(w.acknowledged, path)
-			w.mu.Unlock()
+			w.acknowledge(path)
 		}
 		<-pace
 	}
+}
+
+func (w *writer) acknowledge(path string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.acknowledged = append(w.acknowledged, path)
 }
 
 func (w *writer) paths() []string {

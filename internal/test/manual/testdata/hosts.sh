@@ -63,6 +63,7 @@ docker() {
     "compose stop zoo"[1-3]) on=${3#zoo} systemctl stop paddock ;;
     "compose rm --stop --force zoo3") docker compose stop zoo3 && rm -r zk3/conf ;;
     "volume rm paddock_data3 paddock_datalog3") rm -r zk3/data ;;
+    "compose exec -T zoo"[1-3]" "*) set -- "${@/#\/conf\//$PWD/zk${4#zoo}/conf/}" && docker compose exec "${@:4}" ;;
     "compose exec zoo"[1-3]" "*) variables "${3#zoo}" && env "${environment[@]}" "${@:4}" ;;
     *) return 127 ;;
   esac
