@@ -28,19 +28,19 @@ func serverRecoverCommand() *cobra.Command {
 		Use:   "recover zoo.cfg {--gone ID,... | --take-back}",
 		Short: "recover from permanent quorum loss with the surviving servers",
 		Long: `Prepare a stopped, surviving server to continue without the servers in --gone. First back
-up every survivor, remove the lost servers from its server list, and change observers to
-participants. Run the command on each survivor, then start them all, before any new, empty
-server. The command does not wait for them. They serve once all voters are running; until
-then, paddock status lists the missing ones.
+up every survivor, and edit its server list to name only the survivors, as participants.
+Run the command on each survivor, then start them all. The command does not wait for
+them. They serve once all voters are running; until then, paddock status lists the
+missing ones.
 
 The survivors pick the newest data among them, start a new lineage and end all
 sessions. Writes that reached only the lost servers are lost. A lost server that
 contacts a serving survivor refuses to serve and keeps its files. Otherwise it can
 serve its old data (split brain): never use this command for a network partition.
 
-To fail back, back up both sides and wipe the lost servers. With the survivors running
-as voters, add the wiped servers one at a time. Wiped voters that start on their own
-can form an empty ensemble.
+To fail back, back up both sides and wipe the lost servers. Add wiped or new servers only
+after the recovery, in rounds, and update every server list before the next round. Until
+the running voters list them, they must be too few to form a quorum among themselves.
 
 --take-back reverts a recovery after a drill or a mistake. Stop the recovered servers,
 then stop each original server that refuses to join and run it there. Its data is kept.

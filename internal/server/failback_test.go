@@ -34,7 +34,7 @@ func (o outage) play(t *testing.T) *cluster {
 	c.kill(1, 2)
 	c.list(3, 3)
 	if o.recovers {
-		c.recoverSays(3, "1,2", "add the wiped servers one at a time")
+		c.recoverSays(3, "1,2", "Add the wiped servers one at a time")
 	}
 	c.Start(3)
 	c.create(c.connect(c.Leader()), "/outage")

@@ -183,7 +183,7 @@ func TestRecoveryWithNewServersServesTheSurvivorsData(t *testing.T) {
 			for _, sid := range []int{3, 4, 5} {
 				c.list(sid, 3, 4, 5)
 			}
-			c.recoverSays(3, "1,2", "Start the servers that have data before any empty ones")
+			c.recoverSays(3, "1,2", "Empty servers that take part in the recovery can form an empty ensemble")
 			c.Start(3, 4, 5)
 			for _, sid := range []int{4, 5, 3} {
 				c.has(sid, "/before")
@@ -209,6 +209,49 @@ func TestEmptyServerWithoutAVoteSaysHowToJoinARecovery(t *testing.T) {
 		c.must(os.WriteFile(filepath.Join(c.data(5), "initialize"), nil, 0o600))
 		c.Start(5)
 		c.has(5, "/before")
+	})
+}
+
+// Server 5 was not wiped after a rehearsal, so at the real failover the command changes only server 4.
+func TestUnwipedStandbyFencesTheRealSurvivor(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		usual, err := os.ReadFile(c.Server(4).ConfigFile())
+		c.must(err)
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.create(c.connect(5), "/rehearsed")
+		c.kill(survivors...)
+		c.wipe(4)
+		c.must(os.WriteFile(c.Server(4).ConfigFile(), usual, 0o600))
+		c.Start(1, 2, 3, 4)
+		c.create(c.connect(4), "/real")
+		c.agree()
+
+		c.kill(lostSite...)
+		c.goOn(4)
+		c.staysOut(4, wasReplaced)
+
+		c.kill(survivors...)
+		c.wipe(5)
+		_, err = recovery.TakeBack(t.Context(), c.load(4), false, vfs.OS, c.dialer)
+		c.must(err)
+		c.goOn(4)
+		for _, sid := range survivors {
+			c.has(sid, "/before", "/real")
+		}
+	})
+}
+
+func TestContainerAdvisesABackupThatWorksInTheImage(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "pppoo", "")
+		c.kill(lostSite...)
+		c.goOn(survivors...)
+		c.Leader()
+		c.Server(1).Hooks.InContainer = true
+		c.Start(1)
+		c.awaitReadiness(1, `first save them with "paddock backup --from /conf/zoo.cfg --uncommitted -"`)
 	})
 }
 

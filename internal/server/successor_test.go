@@ -389,10 +389,10 @@ func TestRecoverRefusesSlips(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := twoSites(t, "ppppp", "")
 		c.kill(1, 2)
-		c.recoverSays(4, "1,2,3", "still lists server 1")
-		c.list(4, 4, 5)
 		c.recoverSays(4, "1,2,3", "this server is running")
 		c.kill(survivors...)
+		c.recoverSays(4, "1,2,3", "still lists server 1")
+		c.list(4, 4, 5)
 		before := c.contents(c.data(4), "")
 		c.recoverSays(4, "1,2,3", "server 3 is not gone")
 		c.Kill(3)
@@ -614,7 +614,7 @@ func TestRecoveryGoesOnWithoutAListedSurvivor(t *testing.T) {
 			c.Kill(6)
 			c.Start(5)
 			c.awaitReadiness(4, "the voters [6] may have newer data")
-			c.statusSays(4, "remove them from the server list")
+			c.statusSays(4, "first stop any empty servers; then list only the remaining survivors")
 
 			c.goOn(survivors...)
 			c.has(4, "/before")

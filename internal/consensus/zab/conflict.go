@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paddock/internal/consensus/descent"
+	"paddock/internal/data/lineage"
 	"paddock/proto"
 )
 
@@ -58,7 +59,7 @@ func (d *descentCheck) unverifiedVoter() (sid int64, found bool) {
 
 func (d *descentCheck) reportUnverified(s *LineageStatus, sid int64, staysOut bool) {
 	conflict := d.check.UnverifiedConflict(sid, staysOut)
-	s.Unverified = conflict.Text + ". " + strings.Join(conflict.Steps, " ")
+	s.Unverified = conflict.Text + ". " + d.p.advice(strings.Join(conflict.Steps, " "))
 	text := fmt.Sprintf("this server does not vote for server %d", sid)
 	if staysOut {
 		text = "this server stays out of its ensemble"
@@ -76,13 +77,22 @@ func (d *descentCheck) report(s *LineageStatus, c descent.Conflict, text string,
 	if !staysOut {
 		return
 	}
-	if strings.Join(c.Steps, " ") != d.p.lineageStatus.Remedy { // the servers that stay out give the remedy, and only once
+	remedy := d.p.advice(strings.Join(c.Steps, " "))
+	if remedy != d.p.lineageStatus.Remedy { // the servers that stay out give the remedy, and only once
 		for _, step := range c.Steps {
-			d.p.line(true, step)
+			d.p.line(true, d.p.advice(step))
 		}
 	}
 	s.Outside = c.Text
-	s.Remedy = strings.Join(c.Steps, " ")
+	s.Remedy = remedy
+}
+
+// advice returns text with commands that work where this server runs.
+func (p *Peer) advice(text string) string {
+	if p.opt.InContainer {
+		return lineage.ForContainer(text)
+	}
+	return text
 }
 
 // opponent returns a voter with another history, while this server looks for a leader. staysOut says

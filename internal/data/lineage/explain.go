@@ -2,13 +2,27 @@
 
 package lineage
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // UsualConfig stands for zoo.cfg in advice. Any client can read that advice, so it has no real path.
 const UsualConfig = "/etc/zookeeper/zoo.cfg"
 
 // BackupCommand saves all data of a server, even one that is stopped or has no quorum.
 const BackupCommand = `"paddock backup --from ` + UsualConfig + ` --uncommitted /var/backups/paddock-conflict"`
+
+// AdviceAddServers says how to add empty servers without a split brain (docs/operate/ensembles.md#add-servers-safely).
+const AdviceAddServers = "Add the wiped servers one at a time, because they could otherwise form a second quorum: " +
+	"start one with the running voters and itself in its server list, and wait until it is ready. " +
+	"If the other servers do not list it, add it to their lists and do a rolling restart before you start the next."
+
+// ForContainer returns advice with a backup command that works in the image, which has no /var/backups.
+func ForContainer(advice string) string {
+	const backup = `"paddock backup --from /conf/zoo.cfg --uncommitted -", redirected to a file outside the container`
+	return strings.ReplaceAll(advice, BackupCommand, backup)
+}
 
 // String describes the data for an operator.
 func (c Card) String() string {
@@ -61,14 +75,17 @@ func Conflict(own Card, otherName string, other Card) string {
 func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps []string) {
 	theirs := fmt.Sprintf("To keep the data of %s, stop this server, move its version-2 directories away and start it again with the full server list.", otherName)
 	ours := fmt.Sprintf("To keep this server's data, stop %s and every server with the same data, "+
-		"move their version-2 directories away, and start them one at a time while this one runs.", otherName)
+		"move their version-2 directories away, and keep this one running. %s", otherName, AdviceAddServers)
 	yields := own.spare()
 	if own.spare() == other.spare() {
 		yields = outvoted
 	}
-	if !own.spare() && !other.spare() {
+	switch {
+	case !own.spare() && !other.spare():
 		// A foreign member and one that new servers have outnumbered see the same cards.
 		steps = append(steps, "Both data sets have served clients, so first back up both with "+BackupCommand+", and determine which one the clients need.")
+	case !own.Blank() && !other.Blank():
+		steps = append(steps, "Copied or restored files can be the newer data, so first back up both with "+BackupCommand+".")
 	}
 	if yields {
 		return append(steps, theirs, ours)
@@ -90,9 +107,8 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
-		"Otherwise join the recovered ensemble: stop this server, move its version-2 directories away, " +
-			"and add it there as a new member. Its server list must name the survivors as voters. " +
-			"Wait until it is ready before you start another empty server.",
+		"Otherwise join the recovered ensemble: stop this server and move its version-2 directories away. " +
+			AdviceAddServers,
 	}
 }
 

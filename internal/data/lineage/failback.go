@@ -34,9 +34,9 @@ func ExplainFailback(staleID int64, stale Card, survivorID int64, survivor Card)
 	return text, []string{
 		"Each side may have writes that the other lacks, so first back up both with " + BackupCommand + ".",
 		fmt.Sprintf("To keep the data of server %[1]d, stop server %[2]d and all servers that have the same data, "+
-			"and move their version-2 directories away; then start them one at a time, "+
-			"with server %[1]d running and listed as a voter. That is the normal choice if clients have used server "+
-			"%[1]d since an outage, and loses the writes that never reached it.", survivorID, staleID),
+			"move their version-2 directories away, and keep server %[1]d running as a voter. "+
+			"That is the normal choice if clients have used server %[1]d since an outage, "+
+			"and loses the writes that never reached it. %[3]s", survivorID, staleID, AdviceAddServers),
 		fmt.Sprintf("To keep the data of server %[2]d, stop server %[1]d and all servers that have the same data, "+
 			"and move their version-2 directories away; then restart the remaining servers, "+
 			"and start the wiped ones last, with the full server list. "+

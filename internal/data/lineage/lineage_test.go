@@ -380,18 +380,46 @@ func TestSoleVoterEndsWithALaterEpochsTransaction(t *testing.T) {
 	}
 }
 
+// The survivor has saved the ID that it proposed as the leader of a recovery, and was then restarted.
+func TestInterruptedSurvivorKeepsItsData(t *testing.T) {
+	old := Card{Lineage: settled("x", Origin{}).Request([]int64{1, 4, 5}, []int64{2, 3}), Zxid: late}
+	successor := func(id string, replaces ...string) Card {
+		next := old.Successor(Recovered, &Succession{Members: old.Requested.Members, Replaces: replaces}, 260)
+		next.ID = id
+		return Card{Lineage: next, Zxid: late}
+	}
+	survivor := successor("s", "x")
+	for _, tc := range []struct {
+		name   string
+		leader Card
+		want   bool
+	}{
+		{"an empty server", Card{}, false},
+		{"new servers that have elected each other", Card{Lineage: settled("y", Origin{}), Zxid: late << 8}, false},
+		{"the same successor", survivor, true},
+		{"another survivor's proposal", successor("t", "x"), true},
+		{"the same, after a repeated command", successor("u", "t", "x"), true},
+	} {
+		if got := survivor.Accepts(1, tc.leader, Unproven); got != tc.want {
+			t.Errorf("%s: got %t, want %t", tc.name, got, tc.want)
+		}
+	}
+}
+
 func TestHarmlessRemedyComesFirst(t *testing.T) {
 	live, fresh := Card{Lineage: settled("x", Origin{}), Zxid: late}, Card{Lineage: settled("y", Origin{}), Zxid: proto.NewZxid(1, 1)}
 	backup := Card{Lineage: Lineage{Origin: restored}, Zxid: restored.Zxid}
 	const look, yield, insist = "Both data sets have served clients, so first back up both", "To keep the data of server 2", "To keep this server's"
+	const mayBeNewer = "Copied or restored files can be the newer data, so first back up both"
 	for _, tc := range []struct {
 		name       string
 		own, other Card
 		outvoted   bool
 		want       []string
 	}{
-		{"restored", backup, live, false, []string{yield, insist}},
-		{"beside restored ones", live, backup, true, []string{insist, yield}},
+		{"restored", backup, live, false, []string{mayBeNewer, yield, insist}},
+		{"beside restored ones", live, backup, true, []string{mayBeNewer, insist, yield}},
+		{"empty", Card{}, live, false, []string{yield, insist}},
 		{"outnumbered by new ones, or foreign to a young ensemble", live, fresh, true, []string{look, yield, insist}},
 		{"beside a foreign member", fresh, live, false, []string{look, insist, yield}},
 		{"single server that came late", Card{Lineage: Lineage{Origin: single}, Zxid: 5}, fresh, true, []string{look, yield, insist}},

@@ -48,6 +48,9 @@ type ReplacedData struct {
 	tree bool     // see KeepTree
 }
 
+// WhereToRestore says where to run ReplacedData.Command. Only the leader restores, and it may lack the files.
+const WhereToRestore = "on the leader's host, with a copy of the files if that is another host"
+
 // Command returns the command that makes k the data of all servers again.
 func (k ReplacedData) Command() string {
 	from := k.Source()

@@ -143,13 +143,14 @@ func (n *node) offerRecovery(missing []Missing, last proto.Zxid) string {
 	}
 	const onlyIf = ". Only if the missing voters are permanently lost, along with any writes that only they have, "
 	if n.opt.State.Managed != nil {
-		return onlyIf + `run "paddock container recover"`
+		return onlyIf + `back up each survivor and run "paddock container recover"`
 	}
 	var gone []string
 	for _, m := range silent {
 		gone = append(gone, fmt.Sprint(m.Sid))
 	}
-	return onlyIf + fmt.Sprintf(`stop each survivor, remove the lost servers from its server list, set standaloneEnabled=false and run "paddock server recover %s --gone %s"`,
+	return onlyIf + fmt.Sprintf(`stop and back up each survivor, remove the lost servers from its server list, `+
+		`set standaloneEnabled=false and run "paddock server recover %s --gone %s"`,
 		lineage.UsualConfig, strings.Join(gone, ","))
 }
 

@@ -54,10 +54,14 @@ func (g Gone) ids() []int64 { return slices.Sorted(maps.Keys(g)) }
 // The recovery begins when the survivors start. All writes go through files. warn receives any warning.
 func Stopped(ctx context.Context, cfg *config.Config, gone Gone, dryRun bool, files vfs.FS, dial Dial,
 	warn func(text string)) (string, error) {
+	// This comes first, so that nobody is told to shorten the list of a healthy member.
+	if err := checkStopped(ctx, cfg, dial); err != nil {
+		return "", unchanged(err)
+	}
 	if err := checkList(cfg, gone); err != nil {
 		return "", unchanged(err)
 	}
-	unlock, err := claim(ctx, cfg, dryRun, dial)
+	unlock, err := claim(cfg, dryRun)
 	if err != nil {
 		return "", unchanged(err)
 	}
@@ -111,12 +115,17 @@ func checkList(cfg *config.Config, gone Gone) error {
 // ErrRuns is wrapped by the error of Stopped for a server that answers.
 var ErrRuns = errors.New("this server is running")
 
-// claim keeps servers off the directory until unlock is called.
-func claim(ctx context.Context, cfg *config.Config, dryRun bool, dial Dial) (unlock func(), err error) {
+// checkStopped probes the server's ports, because Apache's server takes no lock.
+func checkStopped(ctx context.Context, cfg *config.Config, dial Dial) error {
 	self, _ := listOf(cfg).Member(cfg.Ensemble.ServerID)
-	if address := answersAt(ctx, dial, self); address != "" { // Apache's server takes no lock
-		return nil, fmt.Errorf("%w, and responds at %s. Stop it first", ErrRuns, address)
+	if address := answersAt(ctx, dial, self); address != "" {
+		return fmt.Errorf("%w, and responds at %s. Stop it first", ErrRuns, address)
 	}
+	return nil
+}
+
+// claim keeps servers off the directory until unlock is called.
+func claim(cfg *config.Config, dryRun bool) (unlock func(), err error) {
 	forServer := userdir.Writer{Like: datadir.Files(cfg.DataDir)}
 	if err := forServer.CheckUser(); err != nil && !dryRun {
 		return nil, fmt.Errorf("run this command as the server's user: %w", err)
@@ -236,11 +245,12 @@ func (s *survivor) report(former *quorum.Config, gone Gone) string {
 		s.describe(former),
 		fmt.Sprintf("The voters %v will continue with the newest data among them, once all of them are running. "+
 			"Writes that none of them has are lost, and all sessions expire.", list.Voters()),
-		"Start the servers that have data before any empty ones, which could otherwise form an empty ensemble.",
+		"List only the survivors, and add new servers once the survivors are ready. " +
+			"Empty servers that take part in the recovery can form an empty ensemble.",
 		fmt.Sprintf("Do not start the servers %v with their old data: they could serve it (split brain).", gone.ids()),
 		"To bring the lost servers back: back up their data and the survivors' data, " +
-			"move the lost servers' version-2 directories away, have the survivors running as voters, " +
-			"and then add the wiped servers one at a time. Wiped voters that start alone can form an empty ensemble.",
+			"move the lost servers' version-2 directories away, and keep the survivors running. " +
+			lineage.AdviceAddServers,
 	}
 	for _, m := range leftOut(former, list) {
 		if _, named := gone[m.ID]; !named {

@@ -23,7 +23,10 @@ const (
 // TakeBack lets a stopped server that stays out for a successor serve its own data again, and returns the text for
 // the operator. It changes only the lineage file. A successor that still serves shuts the server out once more.
 func TakeBack(ctx context.Context, cfg *config.Config, dryRun bool, files vfs.FS, dial Dial) (string, error) {
-	unlock, err := claim(ctx, cfg, dryRun, dial)
+	if err := checkStopped(ctx, cfg, dial); err != nil {
+		return "", unchanged(err)
+	}
+	unlock, err := claim(cfg, dryRun)
 	if err != nil {
 		return "", unchanged(err)
 	}

@@ -165,9 +165,11 @@ func (s *Snapshotter) report(kept keeping) {
 	if kept.Dirs == nil {
 		text += ", and cannot keep the old files"
 	} else if kept.Why == storage.WhyDiffered {
-		text += ". The old files stay for a day, but are probably incorrect or incomplete. Only if you have verified them, restore them with: " + kept.Command()
+		text += ". The old files stay for a day, but are probably incorrect or incomplete. " +
+			"Only if you have verified them, restore them " + storage.WhereToRestore + ": " + kept.Command()
 	} else {
-		text += ". The old files stay for a day. To bring them back on all servers, run: " + kept.Command()
+		text += ". The old files stay for a day. To bring them back on all servers, run this " +
+			storage.WhereToRestore + ": " + kept.Command()
 	}
 	if kept.err != nil {
 		args = append(args, "err", kept.err)

@@ -4,6 +4,7 @@ package doctor
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"paddock/internal/data/lineage"
@@ -15,6 +16,11 @@ var commandWithPlaceholder = regexp.MustCompile(`"paddock [^"]* ` + regexp.Quote
 // fillInConfigFiles makes the suggested commands name the files that the doctor was given, because the placeholder
 // may be another server's file. It must run after the checks, which compare advice to merge findings.
 func (e *exam) fillInConfigFiles() {
+	if e.inContainer() {
+		for i, f := range e.report.Findings {
+			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice)
+		}
+	}
 	for _, s := range e.servers {
 		for i, f := range e.report.Findings {
 			if f.Server == s.name && f.kind != serverMayBeLost { // that command is for a survivor
@@ -22,6 +28,11 @@ func (e *exam) fillInConfigFiles() {
 			}
 		}
 	}
+}
+
+// inContainer reports whether the doctor was given a container's zoo.cfg.
+func (e *exam) inContainer() bool {
+	return slices.ContainsFunc(e.servers, func(s *server) bool { return s.container != nil })
 }
 
 // withConfigFile puts the configuration file of s, if it is known, into the commands in advice.

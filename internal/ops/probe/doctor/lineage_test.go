@@ -35,7 +35,7 @@ func TestRestoredMemberAmongLiveOnes(t *testing.T) {
 		e.Start(1) // writes its zoo.cfg
 		e.Stop(1)
 		text := offline(t).finds(files(e), "error lineage .*zoo1.cfg: lineage .* mismatch with server.2 .*: server.1 .* has data restored")
-		has(t, text, `\n\s+To keep the data of server.2 `)
+		has(t, text, `\n\s+Copied or restored files can be the newer data, .* To keep the data of server.2 `)
 
 		e.Start()
 		e.Server(1).Log.Await(t, "stays out")
@@ -238,5 +238,26 @@ func TestFailbackIsOneFinding(t *testing.T) {
 		e.Start(3)
 		time.Sleep(time.Minute)
 		check(newClinic(t), e.Addr(3, 1, 2))
+	})
+}
+
+func TestFencedContainerGetsCommandsForTheImage(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "p", options("standaloneEnabled=false"))
+		e.Start()
+		create(t, connect(t, e.Addr(e.Leader())), 1, "/n", 1, 0)
+		e.Stop(1)
+		file := filepath.Join(e.Server(1).DataDir, "version-2", datadir.LineageFile)
+		fenced, err := lineage.Decode([]byte(read(t, file)))
+		must(t, err)
+		fenced.ReplacedBy = &lineage.Replacement{ID: "successor", Server: 2}
+		write(t, file, string(fenced.Encode()))
+
+		conf := t.TempDir()
+		write(t, filepath.Join(conf, "zoo.cfg"), read(t, e.Server(1).ConfigFile()))
+		c := offline(t)
+		c.Env = func(name string) string { return map[string]string{"ZOO_CONF_DIR": conf}[name] }
+		text := c.finds(filepath.Join(conf, "zoo.cfg"), "error lineage .* a recovery has replaced")
+		has(t, text, `"paddock backup --from /conf/zoo.cfg --uncommitted -".* "paddock container recover --take-back"`)
 	})
 }

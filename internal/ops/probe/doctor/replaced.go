@@ -93,7 +93,7 @@ func (e *exam) checkKept(s *server, k storage.ReplacedData) {
 	}
 	level, how := warning, "For the command that restores it, see the server's log."
 	if s.cfg != nil {
-		how = "To restore it on all servers, run: " + k.Command()
+		how = "To restore it on all servers, run this " + storage.WhereToRestore + ": " + k.Command()
 	}
 	if k.Why == storage.WhyDiffered {
 		how = "That data is probably incorrect or incomplete, so compare it first. " + how

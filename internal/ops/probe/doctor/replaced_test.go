@@ -47,7 +47,7 @@ func TestTreeThatDiffersAndReplacedData(t *testing.T) {
 
 		odd.Kill()
 		text := offline(t).finds(odd.ConfigFile(), "error digests .* so it stays out", gaveUp)
-		has(t, text, "run: paddock restore --from .*paddock.kept.* --admin")
+		has(t, text, "on the leader's host, with a copy .*: paddock restore --from .*paddock.kept.* --admin")
 
 		for note, want := range map[string]string{
 			`{"differs":true}`:                      "no quorum has confirmed",
