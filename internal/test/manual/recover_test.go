@@ -5,6 +5,7 @@
 package manual
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -234,22 +235,22 @@ func replaceEnsemble(d *drill, heading string) {
 
 // loseSite is crashSite, followed by the failover.
 func loseSite(d *drill) *writer {
-	stranded := crashSite(d)
+	stranded := crashSite(d, 4, 5)
 	d.follow("Fail over to another data center")
 	d.hosts = []int{4, 5}
 	return stranded
 }
 
-// crashSite returns the writer whose writes have not left the lost site. Of the survivors, zk4 has the newer data.
-func crashSite(d *drill) *writer {
+// crashSite returns the writer whose writes have not left the lost site. The survivors have different data.
+func crashSite(d *drill, newer, older int) *writer {
 	d.hosts = []int{1, 2, 3, 4, 5}
 	d.configure("server.4=zk4.example.com:2888:3888:observer\nserver.5=zk5.example.com:2888:3888:observer", d.hosts...)
 	d.do("zk1,zk2,zk3,zk4,zk5$ systemctl start paddock")
 	d.write()
-	d.do("zk5$ systemctl stop paddock")
-	d.hosts = []int{1, 2, 3, 4}
+	d.do(fmt.Sprintf("zk%d$ systemctl stop paddock", older))
+	d.hosts = []int{1, 2, 3, newer}
 	d.write()
-	d.do("zk4$ systemctl stop paddock")
+	d.do(fmt.Sprintf("zk%d$ systemctl stop paddock", newer))
 	stranded := d.failWhileWriting("crash 1 2 3")
 	d.do("zk4,zk5$ systemctl start paddock")
 	return stranded

@@ -24,9 +24,11 @@ import (
 var runbook = []string{"Fail over to another data center", "Fail back after a site outage"}
 
 const (
-	// runbookTiming makes syncLimit 2 s, so that an outage can outlast every wait that depends on it.
-	runbookTiming = "tickTime=200\nsyncLimit=10\ninitLimit=100\nmaxSessionTimeout=40000\nquickFailover=true\n"
-	outage        = 4 * time.Second
+	// runbookTiming shortens syncLimit to 4 s. The tick stays as in production, because a shorter one makes servers
+	// with different lists find each other sooner, which hides a split brain.
+	runbookTiming = "syncLimit=2\nquickFailover=true\n"
+	outage        = 6 * time.Second
+	probePace     = 250 * time.Millisecond
 )
 
 // TestRunbook plays the failover and the failback as printed, once for each command and each server that runs after it.
@@ -68,7 +70,9 @@ func noteRunning(running map[string]bool, st step) {
 // playRunbook kills the victim after the command in a line of the page.
 func playRunbook(d *drill, line int, victim string) {
 	d.settings = runbookTiming
-	crashSite(d)
+	// So zk5 leads, and has the highest ID. That is the worst case: after a crash it can win the election before it
+	// hears of another leader.
+	crashSite(d, 5, 4)
 	d.hosts = []int{1, 2, 3, 4, 5}
 	p := d.startProbes()
 	killed := false
@@ -120,7 +124,7 @@ func (d *drill) startProbes() *probes {
 		w, address := new(writer), d.address(host)
 		p.writers = append(p.writers, w)
 		running.Go(func() {
-			for pace := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-pace {
+			for pace := time.Tick(probePace); ctx.Err() == nil; <-pace {
 				p.runSession(ctx, address, w)
 			}
 		})
@@ -136,7 +140,7 @@ func (p *probes) runSession(ctx context.Context, address string, w *writer) {
 		return
 	}
 	defer client.Close()
-	for range time.Tick(100 * time.Millisecond) {
+	for range time.Tick(probePace) {
 		if err := p.write(ctx, client, w); err != nil {
 			return
 		}
