@@ -48,7 +48,7 @@ func TestLoggedCommandBringsReplacedDataBack(t *testing.T) {
 	for _, s := range e.Servers {
 		s.Log.Await(t, "gives up committed data")
 	}
-	command := regexp.MustCompile(`run: paddock ([^"]*)"`).FindStringSubmatch(follower.Log.Await(t, "gives up committed data"))[1]
+	command := regexp.MustCompile(`host: paddock ([^"]*)"`).FindStringSubmatch(follower.Log.Await(t, "gives up committed data"))[1]
 	out, _ := paddock("doctor", follower.ConfigFile(), "--skip", "disk").CombinedOutput()
 	if command = strings.ReplaceAll(command, `\\`, `\`); !strings.Contains(string(out), command) {
 		t.Errorf("the doctor does not name %s:\n%s", command, out)

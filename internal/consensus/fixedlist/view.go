@@ -192,8 +192,12 @@ func (v View) Objection(candidate quorum.Position) string {
 		why := fmt.Sprintf("the servers %v have newer data, written by the voters %v, but the configured voters are %v. "+
 			"Start a configured voter that has that data, or run this server with the old server list until it has caught up",
 			ahead, v.lastText(), v.ownText())
-		if !v.hasData() {
+		switch {
+		case !v.hasData():
 			why += ". If that data is permanently lost, restart the empty servers to continue without it"
+		case v.lists(v.lastServed, v.lastWeights):
+			why += ". If this is a new server whose first sync was interrupted, stop it, " +
+				"move its version-2 directories away and start it again"
 		}
 		return why
 	}

@@ -16,7 +16,8 @@ const BackupCommand = `"paddock backup --from ` + UsualConfig + ` --uncommitted 
 // AdviceAddServers says how to add empty servers without a split brain (docs/operate/ensembles.md#add-servers-safely).
 const AdviceAddServers = "Add the wiped servers one at a time, because they could otherwise form a second quorum: " +
 	"start one with the running voters and itself in its server list, and wait until it is ready. " +
-	"If the other servers do not list it, add it to their lists and do a rolling restart before you start the next."
+	"If the other servers do not list it, add it to their lists and do a rolling restart, or use reconfig, " +
+	"before you start the next."
 
 // ForContainer returns advice with a backup command that works in the image, which has no /var/backups.
 func ForContainer(advice string) string {

@@ -91,7 +91,8 @@ func (e *exam) checkLines(s *server, id int64, members *quorum.Config) {
 				level = note
 			}
 			e.find(level, "addresses", s, "its own line %s has the address %s, which other servers may receive and cannot dial",
-				label(id), host).advise(advice)
+				label(id), host).advise("Behind NAT, keep that line. Otherwise, use a hostname that the other servers can reach, " +
+				"and set quorumListenOnAllIPs=true to listen on every address.")
 		case m.ID == id && (s.cfg == nil || s.cfg.Ensemble.ListenOnAllIPs): // it may listen elsewhere too
 		case reach != quorum.Network && spread:
 			e.find(failure, "addresses", s, "%s has the address %s, which resolves to a loopback or wildcard address here, so it is unreachable from other machines", label(m.ID), host).advise(advice)

@@ -12,7 +12,8 @@ import (
 
 const (
 	adviceMembers = "First resolve any finding about different lineages (cluster IDs). " +
-		"Give all servers the same server.N lines, and restart them one at a time. " +
+		"Give all servers the same server.N lines, apart from each one's own address behind NAT, " +
+		"and restart them one at a time. " +
 		"Add or remove only one voter in each round, or you risk a split brain."
 	adviceOwnAddress = "This is normal behind NAT, where a server listens at one address and is reached at another. " +
 		"Otherwise, give all servers the same server.N lines."
