@@ -94,9 +94,6 @@ func TestLookingServer(t *testing.T) {
 			reports: []Report{{Sid: 1, Voters: three, Vote: proto.Notification{Leader: 1, PeerEpoch: 4, Zxid: proto.Zxid(own.Zxid + 1)}}}},
 		{name: "a list of one on Apache's data", list: ids{3},
 			reports: []Report{with(looks(1, three, 1), func(r *Report) { r.Status.LastServed = nil })}, objection: "[1] have newer data"},
-		{name: "a new server's first sync was interrupted", list: three, lastServed: three,
-			reports:   []Report{looks(1, ids{1}, 1)},
-			objection: "first sync was interrupted"},
 		{name: "a deposed leader", list: five, lastServed: three, reports: []Report{leads(1, three, 1), looks(2, three, 0)}},
 		{name: "Apache's leader", list: five, lastServed: three, reports: []Report{with(leads(1, three), apache)}, follows: 1, objection: "server 1 is the leader"},
 		{name: "Apache's leader is mistyped", list: three, lastServed: three, reports: []Report{with(leads(1, ids{1}), apache)}},
@@ -181,6 +178,15 @@ func TestMustResign(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: must resign: %v", c.name, got)
 		}
+	}
+}
+
+// The server had begun to follow the single voter 1, and has not served with it.
+func TestInterruptedJoinerIsToldToWipe(t *testing.T) {
+	record := Record{LastServed: three, NextVoters: ids{1}}
+	objection := ViewOf(3, record, listOf(three), own, []Report{looks(1, ids{1}, 1)}).Objection(own)
+	if !strings.Contains(objection, "first sync was interrupted, stop it, move its version-2 directories away") {
+		t.Errorf("the objection is %q", objection)
 	}
 }
 
