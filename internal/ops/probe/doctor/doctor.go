@@ -131,6 +131,7 @@ func (e *exam) checkServer(s *server) {
 	e.checkAddresses(s)
 	if s.cfg != nil {
 		e.checkStart(s)
+		e.checkJavaOptions(s)
 		e.noteSettings(s)
 		e.checkPorts(s)
 		e.checkPeers(s)
