@@ -3,6 +3,7 @@
 package server
 
 import (
+	"fmt"
 	"log/slog"
 
 	"paddock/internal/config"
@@ -46,7 +47,9 @@ func (s *Server) load(disk vfs.FS) (start datadir.Decision, err error) {
 		return start, err
 	}
 	if err := s.Recovered.CheckMissingLog(); err != nil && s.cfg.DigestEnforced {
-		return start, err
+		v := s.tree.View(0)
+		defer v.Close()
+		return start, fmt.Errorf("%w%s", err, treefile.EncodingHint(v))
 	}
 	if err := s.store.CheckMixedFiles(s.Recovered); err != nil && s.cfg.DigestEnforced {
 		return start, err

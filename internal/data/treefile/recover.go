@@ -51,7 +51,8 @@ func Load(store *storage.Store, load *tree.Loader, log *slog.Logger) (storage.Re
 	}
 	if s.differs != nil {
 		rec.FirstMismatch, rec.BeforeMismatch = s.firstMismatch, s.beforeMismatch
-		log.Error("the tree differs from what its digest says: it was changed by other software, or is corrupt, or a transaction log is missing", s.differs...)
+		log.Error("the tree differs from what its digest says: it was changed by other software, or is corrupt, "+
+			"or a transaction log is missing"+EncodingHint(load.View()), s.differs...)
 	}
 	load.Done(max(rec.LastZxid, rec.ContentZxid))
 	if load.Dangled > 0 {

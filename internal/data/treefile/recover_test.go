@@ -149,3 +149,22 @@ func TestTreeAheadOfItsZxid(t *testing.T) {
 		t.Errorf("%+v, %v: %s", rec, err, said.String())
 	}
 }
+
+func TestMismatchNamesTheEncoding(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir+"/version-2", os.DirFS("testdata/ascii-locale")); err != nil {
+		t.Fatal(err)
+	}
+	store, err := storage.Open(storage.Options{DataDir: dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Log().Close()
+	tr := tree.New()
+	defer tr.Close()
+	var log strings.Builder
+	_, err = Recover(store, tr, slog.New(slog.NewTextHandler(&log, nil)))
+	if err != nil || !strings.Contains(log.String(), "non-ASCII paths such as /对账") {
+		t.Errorf("error %v, log:\n%s", err, &log)
+	}
+}

@@ -143,7 +143,7 @@ func Rebuild(ctx context.Context, files *past.Files, at past.Moment, dir string)
 		err = errors.New("rebuilding a snapshot requires a directory with both snapshots and transaction logs")
 	}
 	if files.AcceptLoss && s.Differs != nil {
-		files.Warnf("digest mismatch between the tree and the logs, so acknowledged writes are lost")
+		files.Warnf("digest mismatch between the tree and the logs, so acknowledged writes are lost%s", s.EncodingHint())
 		s.flaw = nil
 	}
 	if files.AcceptLoss && s.shows() > s.From.LastZxid {

@@ -65,7 +65,7 @@ func load(ctx context.Context, files *past.Files, at past.Moment, salvage bool) 
 	switch shows, last := s.shows(), s.From.LastZxid; {
 	case src.IsFile() && shows > last: // a fuzzy snapshot matches no digest without its log
 	case s.Differs != nil:
-		s.flaw = fmt.Errorf("%s: the tree differs from what its digest says %v", files, s.Differs)
+		s.flaw = fmt.Errorf("%s: the tree differs from what its digest says %v%s", files, s.Differs, s.EncodingHint())
 	case shows > last:
 		s.flaw = fmt.Errorf("%s shows transactions up to %s, but the logs end at %s", s.From.Snapshot, shows, last)
 	}

@@ -30,6 +30,13 @@ type State struct {
 // Close frees the tree.
 func (s *State) Close() { s.Tree.Close() }
 
+// EncodingHint is [treefile.EncodingHint] for the state's tree.
+func (s *State) EncodingHint() string {
+	v := s.Tree.View(0)
+	defer v.Close()
+	return treefile.EncodingHint(v)
+}
+
 // A Summary describes a State.
 type Summary struct {
 	Point
@@ -185,8 +192,8 @@ func (l *listing) load(p Point, hidden string) (*State, error) {
 	s.digest = digest // the tree's, which p may lack
 	if err == nil && (s.Differs != nil || p.hasDigest && p.digest != s.digest) {
 		err = fmt.Errorf("%w at %s, from %s: a log is missing or foreign "+
-			"(paddock snapshot print --at shows the tree anyway; if no other copy is left, %s)",
-			ErrDigest, p.Zxid, filepath.Base(s.From.Snapshot), storage.AdviceAcceptLoss)
+			"(paddock snapshot print --at shows the tree anyway; if no other copy is left, %s)%s",
+			ErrDigest, p.Zxid, filepath.Base(s.From.Snapshot), storage.AdviceAcceptLoss, s.EncodingHint())
 	}
 	if err != nil {
 		s.Close()

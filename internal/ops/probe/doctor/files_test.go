@@ -119,7 +119,7 @@ func TestLogOfAnotherServer(t *testing.T) {
 			servers = append(servers, s)
 		}
 		write(t, servers[0].DataDir+"/version-2/log.4", read(t, servers[1].DataDir+"/version-2/log.4"))
-		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a transaction log is missing, or .* came from another server")
+		offline(t).finds(servers[0].ConfigFile(), "error digests .* at zxid 0x4: a transaction log is missing, or .* came from another server$")
 	})
 }
 

@@ -36,8 +36,8 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	switch shows := max(rec.ContentZxid, t.Shows()); {
 	case differs != nil && s.cfg.DigestEnabled:
 		e.find(failure, "digests", s, "digest mismatch in the data files at zxid %v: "+
-			"a transaction log is missing, or a log or snapshot was modified or came from another server",
-			differs[1]).advise(s.repairAdvice())
+			"a transaction log is missing, or a log or snapshot was modified or came from another server%s",
+			differs[1], treefile.EncodingHint(v)).advise(s.repairAdvice())
 	case !logsAll:
 	case s.Zxid.Counter() > 0 && s.Zxid > max(shows, rec.LastZxid): // the server was asked first
 		e.find(failure, "logs", s, "the server is at zxid %s, but its files end at %s: a log is missing, or the disk lags",
