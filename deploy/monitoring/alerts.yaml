@@ -15,8 +15,9 @@ groups:
         annotations: {summary: "{{ $labels.instance }} is not ready to serve clients. Run paddock status or check /readyz for the reason."}
       - alert: PaddockUnavailable
         # A server that is down has no paddock_ready, and a deleted pod has no "up" series either.
+        # A scheduled backup in the same job stays up, but is not a server.
         expr: >-
-          max by (job) (up{job=~".*(paddock|zookeeper).*"}) == 0
+          max by (job) (up{job=~".*(paddock|zookeeper).*"} unless on (job, instance) paddock_backup_failures_total) == 0
           or (group by (job) (last_over_time(paddock_ready[1h])) unless on (job) paddock_ready == 1)
         for: 30s
         labels: {severity: critical}

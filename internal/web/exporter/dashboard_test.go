@@ -171,9 +171,11 @@ func TestDashboardAndAlerts(t *testing.T) {
 		{"job_name": "pods", "file_sd_configs": [{"files": [%q], "refresh_interval": "1s"}]},
 		{"job_name": "zk", "static_configs": [{"targets": [%q, %q]}]},
 		{"job_name": "paddock-never-up", "static_configs": [{"targets": [%q]}], "scheme": "https"},
+		{"job_name": "paddock-with-sidecar", "static_configs": [{"targets": ["127.0.0.1:%d", %q]}]},
 		{"job_name": "zookeeper-of-apache", "static_configs": [{"targets": [%q]}]}]}`,
 		shipped+"/alerts.yaml", must(json.Marshal(targets)), must(json.Marshal(shrunkTargets)), must(json.Marshal(splitTargets)),
-		dir+"/pods.json", targets[gone-1], backups.Addr(), targets[0], other.Listener.Addr()), 0o600))
+		dir+"/pods.json", targets[gone-1], backups.Addr(), targets[0], testport.Free(t), backups.Addr(),
+		other.Listener.Addr()), 0o600))
 	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
 	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
 	t.Cleanup(p.Kill)
@@ -264,6 +266,8 @@ func TestDashboardAndAlerts(t *testing.T) {
 		await(`ALERTS{alertname="PaddockUnavailable",severity="critical",job="` + job + `"}`)
 	}
 	unavailable("paddock-never-up")
+	await(`up{job="paddock-with-sidecar"} == 1`)
+	await(`ALERTS{alertname="PaddockUnavailable",alertstate="firing",job="paddock-with-sidecar"}`)
 	await(`paddock_ready{job="pods"} == 1`)
 	discover()
 	unavailable("pods")
