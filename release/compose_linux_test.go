@@ -80,11 +80,15 @@ func (p project) await(t *testing.T, command, text string) {
 func TestComposeFoundsOnce(t *testing.T) {
 	startDocker(t)
 	p, services := newProject(t, repository+"/deploy/compose/compose.yaml"), []string{"zoo1", "zoo2", "zoo3"}
-	p.run(t, "up --wait") // for the image's health check
+	p.run(t, "up --wait") // for the health check
 	for _, service := range services {
 		p.await(t, "exec "+service+" zkServer.sh status", "Mode: ")
 	}
 	p.await(t, "exec zoo1 zkCli.sh create /kept precious", "/kept")
+	report, _ := exec.Command("docker-compose", p.args("exec zoo1 paddock doctor")...).CombinedOutput()
+	if !strings.Contains(string(report), "examined") || strings.Contains(string(report), "4lw.commands.whitelist") {
+		t.Errorf("the doctor cannot run all its checks:\n%s", report)
+	}
 	p.run(t, "down")
 	p.run(t, "up --detach")
 	p.await(t, "exec zoo2 zkCli.sh get /kept", "precious")
@@ -127,6 +131,10 @@ func TestComposeWithPeoplesHealthChecks(t *testing.T) {
 	p.await(t, "exec zk zkCli.sh ls /", "started")
 	for _, check := range checks {
 		run(t, "docker-compose", append(p.args("exec zk sh -c"), check)...)
+	}
+	// The server is process 1, and does not reap orphans.
+	if processes := p.run(t, "exec zk ps -o ppid,comm"); regexp.MustCompile(`(?m)^ *1 `).MatchString(processes) {
+		t.Errorf("the checks leave orphans:\n%s", processes)
 	}
 	if out, err := exec.Command("docker-compose", p.args("exec zk nc -z localhost 2182")...).CombinedOutput(); err == nil {
 		t.Errorf("the check of a closed port passes:\n%s", out)
@@ -262,17 +270,18 @@ func TestComposeFromConfluent(t *testing.T) {
 	}
 }
 
-func TestComposeWithAnotherGroup(t *testing.T) {
+func TestComposeUsersCanWriteConf(t *testing.T) {
 	startDocker(t)
-	p := newProject(t, t.TempDir()+"/compose.yaml")
-	up := func(setting string) {
-		write(t, string(p), fmt.Sprintf(`{name: group, services: {zk: {image: %q, user: "1234:1234",
-  environment: [ZOO_DATA_DIR=/tmp/data, ZOO_DATA_LOG_DIR=/tmp/data], %s}}}`, imageName+":"+version(t), setting))
-		p.run(t, "up --detach")
+	for name, settings := range map[string]string{
+		"read-only root": "read_only: true, tmpfs: [/conf, /tmp]",
+		"another group":  `user: "1234:1234", environment: [ZOO_DATA_DIR=/tmp/data, ZOO_DATA_LOG_DIR=/tmp/data]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t, t.TempDir()+"/compose.yaml")
+			image := imageName + ":" + version(t)
+			write(t, string(p), fmt.Sprintf(`{name: conf, services: {zk: {image: %q, %s}}}`, image, settings))
+			p.run(t, "up --detach")
+			p.await(t, "exec zk zkCli.sh ls /", "[zookeeper]")
+		})
 	}
-	const advice = "tmpfs: /conf:uid=1234"
-	up("")
-	p.await(t, "logs", advice)
-	up(advice)
-	p.await(t, "exec zk zkCli.sh ls /", "[zookeeper]")
 }

@@ -105,6 +105,8 @@ func (r *release) writeImage(w io.Writer, b *binary, tag string, settings oci.Im
 
 func imageFiles(b *binary) []file {
 	files := []file{{name: "tmp/", mode: 0o1777}, {name: "record/", mode: 0o1777}} // for any --user
+	// A tmpfs belongs to root, and gets the mode of its mount point.
+	files = append(files, file{name: "conf/", mode: 0o1777, owner: imageUser})
 	for _, dir := range []string{"etc/", "usr/", "usr/bin/", "usr/share/", "usr/share/doc/", "usr/share/doc/paddock/",
 		"var/", "var/lib/", "opt/", "opt/bitnami/", "opt/bitnami/zookeeper/"} {
 		files = append(files, file{name: dir, mode: 0o755})
@@ -112,7 +114,7 @@ func imageFiles(b *binary) []file {
 	files = append(files, file{name: "etc/passwd", mode: 0o644, data: []byte(imageUsers)},
 		file{name: "etc/group", mode: 0o644, data: []byte(imageGroups)})
 	// A new volume of Docker gets the owner of its mount point. So those of bitnami's and Confluent's images are here too.
-	for _, dir := range []string{"conf/", "data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
+	for _, dir := range []string{"data/", "datalog/", "logs/", "bitnami/", "bitnami/zookeeper/", "bitnami/zookeeper/data/",
 		"var/lib/zookeeper/", "var/lib/zookeeper/data/", "var/lib/zookeeper/log/", newVolumeMark, "backup/"} {
 		files = append(files, file{name: dir, mode: 0o775, owner: imageUser}) // group 0 is that of any --user without a group
 	}

@@ -14,18 +14,20 @@ import (
 )
 
 // The image with a shell exists for the health checks and probes that people have for other images. Its tools are
-// busybox's, with two exceptions: busybox's nc lacks -z, which the commonest check uses, and its shell lacks /dev/tcp.
+// busybox's, with three exceptions: busybox's nc lacks -z, which the commonest check uses, its shell lacks /dev/tcp,
+// and its timeout leaves an orphan on every run, which stays a zombie because the server is process 1.
 
 //go:embed files/entrypoint.sh
 var entrypoint []byte
 
 var busyboxTools = strings.Fields(`[ awk base64 basename cat chgrp chmod chown cmp cp cut date dd df diff dirname du echo egrep env
 	expr false find free getopt grep gunzip gzip head hexdump hostname id kill less ln ls md5sum mkdir mktemp mv netstat nslookup
-	od printf ps pidof pwd readlink realpath rm rmdir sed seq sh sha256sum sleep sort stat sync tail tar tee telnet test timeout
+	od printf ps pidof pwd readlink realpath rm rmdir sed seq sh sha256sum sleep sort stat sync tail tar tee telnet test
 	top touch tr true uname uniq vi watch wc wget which xargs`)
 
 // neededFile matches the programs in Debian's packages, the libraries that they load, and the licences.
-var neededFile = regexp.MustCompile(`^bin/(busybox|bash|nc\.openbsd)$|/(ld-linux.*|lib(c|resolv|tinfo|bsd|md))\.so\.[\d.]+$|/copyright$`)
+var neededFile = regexp.MustCompile(`^bin/(busybox|bash|nc\.openbsd)$|^usr/bin/timeout$|` +
+	`/(ld-linux.*|lib(c|resolv|tinfo|bsd|md))\.so\.[\d.]+$|/copyright$`)
 
 // shellImage writes the image that has a shell. Its second layer is the other image.
 func (r *release) shellImage(w io.Writer, b *binary) error {

@@ -5,10 +5,17 @@ x-server: &server
   image: paddock:0.8.0
   restart: unless-stopped
   stop_grace_period: 30s
+  healthcheck: # the same as the image's, which Podman ignores
+    test: [CMD, paddock, container, health]
+    interval: 10s
+    timeout: 10s
+    start_period: 10m
+    retries: 6
 
 x-environment: &environment
   ZOO_SERVERS: server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
   ZOO_AUTOPURGE_PURGEINTERVAL: "1"
+  ZOO_4LW_COMMANDS_WHITELIST: conf,cons,diag,hash,mntr,srvr # for paddock doctor
   ZOO_CFG_EXTRA: admin.operatorsOnly=true # or any container on this network could download all data
 
 services:

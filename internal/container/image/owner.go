@@ -40,11 +40,6 @@ func (s *Setup) checkWritable(cfg *config.Config) error {
 
 // adviseUser adds the remedies to an error which says that this user may not write in dir.
 func adviseUser(denial error, dir string) error {
-	if dir == defaultConfDir { // usually part of the image, so there is nothing to change on the host
-		return fmt.Errorf(`%w; if %s is a volume, make it writable for this user; `+
-			`otherwise use group 0, as with "user: %d:0" in Compose, or a tmpfs, as with "tmpfs: %[2]s:uid=%[3]d"`,
-			denial, dir, os.Getuid())
-	}
 	user, err := owner.Of(dir)
 	if err != nil || user == "0" {
 		user = "root"
