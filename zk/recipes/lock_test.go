@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/data/contender"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -279,5 +280,20 @@ func TestWaiterKeepsItsWatchWhenAnotherGivesUp(t *testing.T) {
 		w.failsWith(err, context.DeadlineExceeded)
 		w.must(h.Release(w.ctx))
 		w.wait()
+	})
+}
+
+// After a lost reply, a lagging server would not show the znode, and the lock would create a second one.
+func TestSearchForOwnZnodeSyncsFirst(t *testing.T) {
+	calm(t, func(w *world) {
+		var calls []proto.OpCode
+		record := func(_ context.Context, op proto.OpCode, _ string) func(zk.CallInfo) {
+			calls = append(calls, op)
+			return nil
+		}
+		conn, _ := w.routed(zk.WithHooks(zk.Hooks{Call: record}))
+		_, err := newBase(w.current(conn), "/lock", nil).find(w.ctx, "/lock/own-")
+		w.must(err)
+		w.shows(results(calls), "[[sync getEphemerals]]")
 	})
 }
