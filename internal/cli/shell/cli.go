@@ -102,10 +102,14 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 	if slices.Equal(args, []string{"-?"}) {
 		return s.explain(cmd)
 	}
-	err := s.run(ctx, cmd, args)
+	return cmd.explainUsage(s.run(ctx, cmd, args))
+}
+
+// explainUsage replaces errUsage with the syntax of c. It returns other errors unchanged.
+func (c *command) explainUsage(err error) error {
 	if errors.Is(err, errUsage) {
-		general := helpHint(cmd)
-		return hintError{badf("%s", cmd.usage()), cmp.Or(hintOf(err), general)}
+		general := helpHint(c)
+		return hintError{badf("%s", c.usage()), cmp.Or(hintOf(err), general)}
 	}
 	return err
 }
@@ -147,8 +151,8 @@ func (s *shell) flags() *flag.FlagSet {
 	return fs
 }
 
-// run parses the arguments of cmd, connects if necessary and runs it.
-func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
+// parse validates the arguments of cmd. It leaves a place for the value that -i or -f names.
+func (s *shell) parse(cmd *command, words []string) (*arguments, error) {
 	for i, w := range words {
 		if w == "--" {
 			break
@@ -158,16 +162,13 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		}
 	}
 	a, err := parseArgs(cmd.options, words)
-	if option, ok := errors.AsType[unknownOption](err); ok {
-		return s.answerOption(cmd, option, len(words) == 1)
-	}
 	if err != nil {
-		return hintError{err, helpHint(cmd)}
+		return nil, hintError{err, helpHint(cmd)}
 	}
 	if cmd.watchWord {
 		s.oldWatch(cmd, a)
 	}
-	readsValue := cmd.value && (a.has('i') || a.has('f'))
+	readsValue := cmd.readsValue(a)
 	if cmd.name == "set" && !readsValue {
 		takeTrailingVersion(a)
 	}
@@ -175,20 +176,32 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		a.words = slices.Insert(a.words, 1, "") // the place of the value
 	}
 	if cmd.value && !readsValue && len(a.words) > cmd.max {
-		return hintError{errUsage, quoteHint}
+		return nil, hintError{errUsage, quoteHint}
 	}
 	if cmd.name == "history" && len(a.words) > 0 {
-		return hintError{errUsage, "To list the changes to a znode, run `paddock history PATH` outside the shell."}
+		return nil, hintError{errUsage, "To list the changes to a znode, run `paddock history PATH` outside the shell."}
 	}
 	if len(a.words) < cmd.min || len(a.words) > cmd.max {
-		return errUsage
+		return nil, errUsage
 	}
 	if cmd.check != nil {
 		if err := cmd.check(a); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if readsValue {
+	return a, nil
+}
+
+// run parses the arguments of cmd, connects if necessary and runs it.
+func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
+	a, err := s.parse(cmd, words)
+	if option, ok := errors.AsType[unknownOption](err); ok {
+		return s.answerOption(cmd, option, len(words) == 1)
+	}
+	if err != nil {
+		return err
+	}
+	if cmd.readsValue(a) {
 		if err := s.takeValue(ctx, a); err != nil {
 			return err
 		}

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"paddock/zk"
 )
 
 // command describes the syntax and the implementation of one command.
@@ -25,6 +27,8 @@ type command struct {
 	// check, if not nil, validates the arguments before the shell connects.
 	check func(a *arguments) error
 	run   func(ctx context.Context, s *shell, a *arguments) error
+	// op, if not nil, returns the command as an operation of a multi.
+	op func(ctx context.Context, s *shell, a *arguments) (zk.Op, error)
 }
 
 func (c *command) synopsis() string { return strings.TrimSpace(c.name + " " + c.form) }
@@ -49,8 +53,8 @@ func init() {
 		{name: "config", form: "[-c] [-w] [-s]", options: "cws", run: runConfig},
 		{name: "connect", form: "[host:port]", max: 1, offline: true, run: runConnect},
 		{name: "create", form: "[-s] [-e] [-c] [-t ttl] path [data] [acl]", options: "sect:pif:", min: 1, max: 3, check: checkCreate, run: runCreate,
-			more: "[-p] ... path [data|-i|-f file] [acl]", value: true, long: createOptions},
-		{name: "delete", form: "[-v version] path", options: "v:", min: 1, max: 2, run: runDelete},
+			more: "[-p] ... path [data|-i|-f file] [acl]", value: true, long: createOptions, op: createOp},
+		{name: "delete", form: "[-v version] path", options: "v:", min: 1, max: 2, run: runDelete, op: deleteOp},
 		{name: "deleteall", form: "path [-b batch size]", options: "b:n", min: 1, max: 1, run: runDeleteAll, long: dryRunOption},
 		{name: "delquota", form: "[-n|-b|-N|-B] path", options: "nbNB", min: 1, max: 1, wholeTree: true, run: runDelQuota},
 		{name: "get", form: "[-s] [-w] [-b] [-x] path", options: "swbxr", min: 1, max: 1, watchWord: true, run: runGet,
@@ -70,7 +74,7 @@ func init() {
 		{name: "redo", form: "cmdno", max: 1, offline: true, run: runRedo},
 		{name: "removewatches", form: "path [-c|-d|-p|-r|-a] [-l]", options: "cdpral", min: 1, max: 1, run: runRemoveWatches},
 		{name: "set", form: "path data [-s] [-v version] [-b]", options: "sv:bif:", min: 2, max: 2, run: runSet,
-			more: "path -i|-f file ...", value: true, long: valueOptions},
+			more: "path -i|-f file ...", value: true, long: valueOptions, op: setOp},
 		{name: "setAcl", form: "[-s] [-v version] [-R] path acl", options: "sv:Rn", min: 2, max: 2, run: runSetACL, long: dryRunOption},
 		{name: "setquota", form: "-n|-b|-N|-B val path", options: "n:b:N:B:", min: 1, max: 1, wholeTree: true, run: runSetQuota},
 		{name: "stat", form: "[-w] path", options: "w", min: 1, max: 1, watchWord: true, run: runStat},
@@ -93,6 +97,8 @@ func init() {
 		{name: "import", form: "[-n] [-f|-k] [--no-acl] [--no-counters|--max-raise n] file|- [target]", options: "nfkACM:", min: 1, max: 2, run: runImport,
 			long: copyOptions, check: checkCopy},
 		{name: "lock", form: "[-t time] path -- program [arguments]", options: "t:", min: 2, max: math.MaxInt, check: checkProgram, run: runLock},
+		{name: "multi", form: "'operation'... | -i | -f file", options: "if:", max: math.MaxInt, offline: true,
+			long: valueOptions, run: runMulti},
 		{name: "mv", form: "[-n] [--no-counters|--max-raise n] source target", options: "nCM:", min: 2, max: 2, run: runMove,
 			long: map[string]string{"--dry-run": "-n", "--no-counters": "-C", "--max-raise": "-M"}, check: checkCopy},
 		{name: "tree", form: "[-d depth] [path]", options: "d:", max: 1, run: runTree},

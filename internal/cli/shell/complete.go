@@ -5,6 +5,7 @@ package shell
 import (
 	"cmp"
 	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -25,15 +26,23 @@ var lastWord = regexp.MustCompile(`(?s)^(\s*(?:(?:` + word.String() + `)\s+)*)(.
 
 // complete is a terminal.Completer. c is nil without a session.
 func complete(ctx context.Context, c *zk.Client, text string) (begun string, endings []string) {
+	return completeAmong(ctx, c, Commands(), text)
+}
+
+// completeAmong completes a command that has one of the given names.
+func completeAmong(ctx context.Context, c *zk.Client, names []string, text string) (begun string, endings []string) {
 	parts := lastWord.FindStringSubmatch(lastCommand(text))
 	before, begun, quote := splitLine(parts[1]), parts[2], ""
 	if strings.IndexAny(begun, `"'`) == 0 {
 		quote, begun = begun[:1], begun[1:]
 	}
+	if len(before) > 0 && before[0] == "multi" && quote != "" {
+		return completeAmong(ctx, c, slices.Collect(maps.Keys(operations)), begun)
+	}
 	if len(before) > 0 && strings.HasPrefix(begun, "/") && c != nil {
 		return completePath(ctx, c, escaped.ReplaceAllString(begun, "$1"), quote)
 	}
-	for _, candidate := range sorted(candidates(before, begun)) {
+	for _, candidate := range sorted(candidates(names, before, begun)) {
 		if ending, ok := strings.CutPrefix(candidate, begun); ok {
 			endings = append(endings, ending+quote+" ")
 		}
@@ -61,9 +70,9 @@ func CompleteCommand(args []string, prefix string) (matches []string, ok bool) {
 }
 
 // candidates returns the words, other than paths, that can follow before.
-func candidates(before []string, begun string) []string {
+func candidates(names, before []string, begun string) []string {
 	if len(before) == 0 || before[0] == "help" {
-		return Commands()
+		return names
 	}
 	cmd := find(before[0])
 	if cmd == nil {

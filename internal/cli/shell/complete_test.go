@@ -31,6 +31,7 @@ func TestComplete(t *testing.T) {
 		"ls /zoo": "keeper", "ls /zookeeper": "/", "ls /zookeeper/": "config|quota", "ls -s /zookeeper/q": "uota ",
 		"ls /none/": "", "ls /a//": "", "ls /b": `\\c `, `ls /b\\`: "c ",
 		"ls /sp": "", `ls "/sp`: ` ace" `, "ls '/sp a": "ce' ", "set /a 'text /zoo": "",
+		"mu": "lti ", "multi --f": "ile ", "multi 'c": "heck |reate ", `multi 'check /a 1' "set /zoo`: "keeper",
 	} {
 		if _, endings := complete(t.Context(), c, text); strings.Join(endings, "|") != want {
 			t.Errorf("%q: %q, want %q", text, endings, want)

@@ -44,6 +44,7 @@ var descriptions = map[string]string{
 	"find":                 "Lists the paths that meet all conditions. `+` means more and `-` less, as in `-mtime +24h`.",
 	"grep":                 "Searches the data of a subtree: `-i` ignores case, `-l` prints only paths, `-F` matches literally.",
 	"import":               "Imports znodes from an export. Takes the same options as `cp`.",
+	"multi":                "Applies all operations atomically, or none: `create`, `set`, `delete` and `check path version`. Quote each one, or give one per line with `-f file` or `-i` (standard input).",
 	"mv":                   "Moves a subtree. Takes the same options as `cp`.",
 	"tree":                 "Draws a subtree; `-d` limits the depth.",
 	"watch":                "Prints the next change: `-f` all changes, `-R` in the whole subtree, `-d` with the data.",

@@ -15,6 +15,9 @@ import (
 
 // errorText returns the lines that zkCli prints for an error.
 func errorText(err error) []string {
+	if e, ok := errors.AsType[multiError](err); ok {
+		return append(errorText(e.error), e.outcome)
+	}
 	if bad, ok := errors.AsType[*zk.PathError](err); ok {
 		return []string{bad.Reason}
 	}

@@ -81,6 +81,9 @@ func errorJSON(err error) object {
 	if e, ok := errors.AsType[*zk.Error](err); ok && e.Code != proto.OK {
 		o["code"], o["path"] = int32(e.Code), e.Path
 	}
+	if e, ok := errors.AsType[multiError](err); ok {
+		o["operation"], o["outcomeUnknown"] = e.operation, e.unknown
+	}
 	return o
 }
 

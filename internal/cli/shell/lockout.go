@@ -100,6 +100,9 @@ func (c *aclCheck) identify(ctx context.Context) {
 		return
 	}
 	c.asked = true
+	if err := c.s.connect(ctx); err != nil { // multi checks its ACLs before it connects
+		return
+	}
 	plan := subtree.Plan{Client: c.s.c, Rights: subtree.Rights{Digests: c.rights.Digests}}
 	if plan.Identify(ctx) == nil {
 		c.rights = plan.Rights

@@ -32,6 +32,7 @@ var commandGroups = []struct {
 		{"edit", "open a znode's data in an editor"},
 		{"delete", "delete a znode that has no children"},
 		{"deleteall", "delete a subtree"},
+		{"multi", "apply several writes as one transaction"},
 	}},
 	{"Copy and move", []commandSummary{
 		{"cp", "copy a subtree"},

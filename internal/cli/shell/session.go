@@ -111,7 +111,7 @@ func (s *shell) runText(ctx context.Context, text string, status int) int {
 		if err := checkJSON(words[0], command); err != nil {
 			s.printError(badf("%s%v", s.place(), err))
 		} else {
-			s.warnOfSlips(command)
+			s.warnOfSlips(s.place(), command)
 			now = s.do(ctx, s.expand(words))
 		}
 		s.printEvents(&eventBatch{})
@@ -135,10 +135,10 @@ func (s *shell) refuseRest(err error) {
 }
 
 // warnOfSlips points out what may give a command another value than its author has meant.
-func (s *shell) warnOfSlips(command string) {
+func (s *shell) warnOfSlips(place, command string) {
 	if name := quotedCommand(command); name != "" {
 		s.warn("warning: %sa quoted value has a line that looks like the command %s. "+
-			"The line is data, and does not run. Is a quote missing?", s.place(), name)
+			"The line is data, and does not run. Is a quote missing?", place, name)
 	}
 	if !s.interactive {
 		command = deliberateEscapes.Replace(command)
@@ -146,7 +146,7 @@ func (s *shell) warnOfSlips(command string) {
 	if losesBackslashes(command) {
 		s.warn("warning: %sas in zkCli, a backslash is dropped and the next character is kept. "+
 			"Type two backslashes for each one that you need, or store the value with `edit PATH` or `set PATH -f FILE`.",
-			s.place())
+			place)
 	}
 }
 

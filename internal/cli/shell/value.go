@@ -12,6 +12,8 @@ import (
 
 var valueOptions = map[string]string{"--stdin": "-i", "--file": "-f"}
 
+func (c *command) readsValue(a *arguments) bool { return c.value && (a.has('i') || a.has('f')) }
+
 // takeValue reads the value that -i or -f names, and makes it the word after the path.
 func (s *shell) takeValue(ctx context.Context, a *arguments) error {
 	name := a.values['f']

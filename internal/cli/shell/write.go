@@ -45,7 +45,7 @@ func ttlOf(a *arguments) (time.Duration, error) {
 	return time.Duration(ms) * time.Millisecond, nil
 }
 
-func runCreate(ctx context.Context, s *shell, a *arguments) error {
+func createOp(ctx context.Context, s *shell, a *arguments) (zk.Op, error) {
 	path, acl := a.word(0), zk.OpenACL
 	var data []byte // nil differs from empty
 	if len(a.words) > 1 {
@@ -56,12 +56,12 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 		if acl, err = parseACL(a.words[2], s.warnVerbatim); err != nil {
 			s.warnVerbatim("%s", keeperCode(&zk.Error{Code: zk.ErrInvalidACL}))
 			if strings.Count(a.words[2], ":") < 2 {
-				return hintError{err, "The argument after the data is taken for an ACL. " + quoteHint}
+				return zk.Op{}, hintError{err, "The argument after the data is taken for an ACL. " + quoteHint}
 			}
-			return err
+			return zk.Op{}, err
 		}
 		if err := s.checkACL(ctx, path, acl, needsToCreate); err != nil {
-			return err
+			return zk.Op{}, err
 		}
 	}
 	var flags zk.CreateFlags
@@ -79,6 +79,14 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 		ttl, _ := ttlOf(a)
 		op = zk.CreateTTLOp(path, data, acl, flags, ttl)
 	}
+	return op, nil
+}
+
+func runCreate(ctx context.Context, s *shell, a *arguments) error {
+	op, err := createOp(ctx, s, a)
+	if err != nil {
+		return err
+	}
 	var created zk.OpResult
 	if a.has('p') {
 		created, err = s.c.CreateWithParents(ctx, op, zk.OpenACL)
@@ -89,14 +97,18 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	if err != nil {
 		return err
 	}
-	path = created.Path
+	path := created.Path
 	if !s.json {
 		fmt.Fprintf(s.err, "Created %s\n", s.err.safe(path))
 	}
-	if a.has('e') && !s.fromStdin {
-		s.warn("warning: %s is ephemeral and ends with this command's session, now", path)
-	}
+	s.warnIfEphemeral(a, path)
 	return s.answer(object{"path": path})
+}
+
+func (s *shell) warnIfEphemeral(a *arguments, created string) {
+	if a.has('e') && !s.fromStdin {
+		s.warn("warning: %s is ephemeral and ends with this command's session, now", created)
+	}
 }
 
 // warnOfChroot explains an error of a command that creates parents. Only the chroot can be missing then.
@@ -114,39 +126,56 @@ func takeTrailingVersion(a *arguments) {
 	}
 }
 
-func runSet(ctx context.Context, s *shell, a *arguments) error {
+func setOp(_ context.Context, _ *shell, a *arguments) (zk.Op, error) {
 	version, err := a.number('v', zk.AnyVersion)
 	if err != nil {
-		return err
+		return zk.Op{}, err
 	}
 	data := []byte(a.word(1))
 	if a.has('b') {
 		if data, err = base64.StdEncoding.DecodeString(a.word(1)); err != nil {
-			return badf("data is not base64: %v", err)
+			return zk.Op{}, badf("data is not base64: %v", err)
 		}
 	}
-	stat, err := s.c.Set(ctx, a.word(0), data, version)
+	return zk.SetOp(a.word(0), data, version), nil
+}
+
+func runSet(ctx context.Context, s *shell, a *arguments) error {
+	op, err := setOp(ctx, s, a)
 	if err != nil {
 		return err
 	}
-	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat)})
-}
-
-func runDelete(ctx context.Context, s *shell, a *arguments) error {
-	version, err := a.number('v', zk.AnyVersion)
+	result, err := s.c.Async(ctx, op).Wait()
 	if err != nil {
 		return err
+	}
+	return s.answerWithStat(a, result.Stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(result.Stat)})
+}
+
+func deleteOp(_ context.Context, s *shell, a *arguments) (zk.Op, error) {
+	version, err := a.number('v', zk.AnyVersion)
+	if err != nil {
+		return zk.Op{}, err
 	}
 	if len(a.words) > 1 {
 		// zkCli takes the same form, warns and then deletes any version.
 		s.warnVerbatim("'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.")
 		n, err := strconv.ParseInt(a.words[1], 10, 32)
 		if err != nil || a.has('v') {
-			return errUsage
+			return zk.Op{}, errUsage
 		}
 		version = int32(n)
 	}
-	return s.done(a, s.c.Delete(ctx, a.word(0), version))
+	return zk.DeleteOp(a.word(0), version), nil
+}
+
+func runDelete(ctx context.Context, s *shell, a *arguments) error {
+	op, err := deleteOp(ctx, s, a)
+	if err != nil {
+		return err
+	}
+	_, err = s.c.Async(ctx, op).Wait()
+	return s.done(a, err)
 }
 
 // deleteBatch is how many znodes deleteall removes in one transaction.
