@@ -41,7 +41,7 @@ var descriptions = map[string]string{
 	"elect":                "Runs a program whenever this shell is the leader, until the program exits on its own.",
 	"lock":                 "Runs a program once, while this shell holds the lock. `-t` limits the wait.",
 	"export":               "Writes a subtree as JSON, or with `--zkui` in zkui format. `--no-acl` omits ACLs, and `-n` is a dry run.",
-	"find":                 "Lists the paths that meet all conditions. `+` means more and `-` less, as in `-mtime +24h`.",
+	"find":                 "Lists the paths that meet all conditions. `+` means more and `-` less, as in `-mtime +24h`. `-mindepth 1` omits `path` itself.",
 	"grep":                 "Searches the data of a subtree: `-i` ignores case, `-l` prints only paths, `-F` matches literally.",
 	"import":               "Imports znodes from an export. Takes the same options as `cp`.",
 	"multi":                "Applies all operations atomically, or none: `create`, `set`, `delete` and `check path version`. Quote each one, or give one per line with `-f file` or `-i` (standard input).",

@@ -21,6 +21,7 @@ var filters = []struct {
 	{'t', subtree.TypeFilter, "-type takes ephemeral or persistent"},
 	{'s', subtree.SizeFilter, "-size takes bytes: 100, +100 or -100"},
 	{'m', subtree.AgeFilter, "-mtime takes an age with a sign: +24h or -10m"},
+	{'D', subtree.MinDepthFilter, "-mindepth takes a depth, such as 1"},
 }
 
 func runFind(ctx context.Context, s *shell, a *arguments) error {

@@ -48,6 +48,15 @@ func TypeFilter(kind string) Filter {
 	}
 }
 
+// MinDepthFilter takes the least depth, where the root has 0.
+func MinDepthFilter(depth string) Filter {
+	least, err := strconv.Atoi(depth)
+	if err != nil || least < 0 {
+		return nil
+	}
+	return func(n *Node) bool { return n.Depth >= least }
+}
+
 // SizeFilter takes the bytes of the data: 100, +100 or -100.
 func SizeFilter(value string) Filter {
 	size, err := strconv.ParseInt(value, 10, 64)
