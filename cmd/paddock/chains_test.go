@@ -128,7 +128,7 @@ func TestVerifyMissesTheManifestOfAChain(t *testing.T) {
 }
 
 func TestWrongCommandLinesOfSchedules(t *testing.T) {
-	t.Parallel()
+	storetest.Mock(t, http.NotFound)
 	to := t.TempDir()
 	for flags, want := range map[string]string{
 		"--every 0 " + to:                 "want at least 1s",

@@ -142,7 +142,7 @@ func TestAddressingStyle(t *testing.T) {
 		"variable wins":   {file: "[default]\n" + virtual, variable: "path", inPath: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			storetest.Setenv(t, "http://127.0.0.1:1")
+			storetest.Mock(t, http.NotFound)
 			t.Setenv("AWS_CONFIG_FILE", filepath.Join(t.TempDir(), "config"))
 			must(t, os.WriteFile(os.Getenv("AWS_CONFIG_FILE"), []byte(c.file), 0o600))
 			t.Setenv("AWS_PROFILE", c.profile)

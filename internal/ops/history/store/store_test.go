@@ -3,10 +3,12 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -120,6 +122,7 @@ func TestS3Refusals(t *testing.T) {
 }
 
 func TestURLs(t *testing.T) {
+	storetest.Mock(t, http.NotFound)
 	for _, url := range []string{"s3://", "s3:/b/p", "S3://b/p", "gs://b/p", "https://127.0.0.1/b", "s3://key:secret@b/p", "s3://b/../c"} {
 		_, err := Open(t.Context(), url)
 		wantError(t, err, "the URL of an object store is s3://BUCKET/PREFIX")
@@ -147,7 +150,8 @@ func TestSettings(t *testing.T) {
 	endpoint := os.Getenv("AWS_ENDPOINT_URL")
 	os.Unsetenv("AWS_ENDPOINT_URL")
 	t.Setenv("AWS_PROFILE", "zk")
-	s := open(t, "s3://bucket/p")
+	s := open(t, "s3://bucket/p") // this sends no request
+	t.Setenv("AWS_ENDPOINT_URL", endpoint)
 	if e := s.(*bucket).client.Options().BaseEndpoint; e == nil || *e != endpoint {
 		t.Fatal("the endpoint of the profile is not used") // and no request may go to the default
 	}
@@ -202,6 +206,23 @@ func TestSilentStore(t *testing.T) {
 		_, err = get(t, s, "half")
 		wantError(t, err, "did not respond")
 	})
+}
+
+// Only paddock's dialer detects a silent store.
+func TestDefaultsModeKeepsTheDialer(t *testing.T) {
+	storetest.Mock(t, new(storetest.Memory).ServeHTTP)
+	t.Setenv("AWS_DEFAULTS_MODE", "standard")
+	var dialed atomic.Bool
+	s, err := openS3(t.Context(), storetest.Bucket, func(ctx context.Context, network, addr string) (net.Conn, error) {
+		dialed.Store(true)
+		return new(net.Dialer).DialContext(ctx, network, addr)
+	})
+	must(t, err)
+	_, _, err = s.List(t.Context(), "")
+	must(t, err)
+	if !dialed.Load() {
+		t.Error("the SDK has replaced the dialer")
+	}
 }
 
 func TestSlowStoreIsNotSilent(t *testing.T) {
