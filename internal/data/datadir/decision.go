@@ -22,7 +22,7 @@ type Decision struct {
 
 	// Problem and Remedy are for the operator. Both are "" if there is nothing to tell.
 	Problem, Remedy string
-	File            string // that the Remedy calls "this file"
+	File            string // that the Remedy asks to create
 	Err             error  // of a refusal; it has the Problem and the Remedy
 
 	// These take the place of the settings in Config.

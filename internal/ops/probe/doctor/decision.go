@@ -3,7 +3,6 @@
 package doctor
 
 import (
-	"cmp"
 	"path/filepath"
 	"strings"
 
@@ -35,5 +34,8 @@ func (e *exam) checkDecision(s *server) (refuses bool) {
 // remedy returns the remedy of d as a sentence.
 func remedy(d datadir.Decision) string {
 	text := strings.ToUpper(d.Remedy[:1]) + d.Remedy[1:] + "."
-	return strings.Replace(text, "this file", cmp.Or(d.File, "this file"), 1)
+	if d.File != "" {
+		text += " The file's path is " + d.File + "."
+	}
+	return text
 }

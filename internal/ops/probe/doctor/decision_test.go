@@ -35,3 +35,12 @@ func TestDecisionBeforeAStart(t *testing.T) {
 		})
 	}
 }
+
+func TestAdviceNamesTheInitializeFile(t *testing.T) {
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "myid"), "1")
+	logs := filepath.Join(dir, "logs")
+	file := writeConfig(t, dir, "server.1=zk1:2888:3888 server.2=zk2:2888:3888 server.3=zk3:2888:3888 "+
+		"db.autocreate=false dataLogDir="+filepath.ToSlash(logs))
+	has(t, offline(t).finds(file, "note logs .* does not vote"), `path is .*logs.initialize\.`)
+}

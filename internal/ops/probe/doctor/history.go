@@ -3,20 +3,23 @@
 package doctor
 
 import (
+	"cmp"
 	"time"
 
 	"paddock/internal/data/storage"
 )
 
 // checkHistory returns how far the server's files go back, or the zero time. Only a running server
-// knows whether room has set the limit.
+// knows whether room has set the limit, but it notices a cleanup by another process only after minutes.
 func (e *exam) checkHistory(s *server) time.Time {
 	var reach storage.Reach
 	if s.diag != nil {
 		reach = s.diag.History
-	} else if s.cfg != nil {
+	}
+	if s.cfg != nil {
 		if src, err := storage.OpenDirs(e.fs, s.cfg.DataDir, s.cfg.DataLogDir); err == nil {
-			reach, _ = src.Reach(e.now()) // checkFiles reports what cannot be read
+			onDisk, _ := src.Reach(e.now()) // checkFiles reports what cannot be read
+			reach.From = cmp.Or(onDisk.From, reach.From)
 		}
 	}
 	if reach.Cut {
