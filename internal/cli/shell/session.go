@@ -252,6 +252,9 @@ func runConnect(ctx context.Context, s *shell, a *arguments) error {
 	s.close()
 	s.closed, s.added = false, nil
 	if err := s.connect(ctx); err != nil {
+		if s.login.Wait && !s.interactive { // zkCli exits too; otherwise each later command would wait again
+			s.strict = true
+		}
 		return err
 	}
 	return s.answer(object{"state": s.c.State().String(), "server": s.c.Server(), "session": s.c.SessionID().String()})

@@ -63,3 +63,14 @@ func TestWaitForConnectionTimesOut(t *testing.T) {
 		}
 	})
 }
+
+func TestFailedConnectEndsAWaitingScript(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		ready, down := servertest.Start(t, servertest.Options{}), servertest.New(t, servertest.Options{})
+		script := "connect " + down.Addr() + "\nls /\nversion\n"
+		stdout, stderr, status := lines(t, script, "-waitforconnection", "-server", ready.Addr())
+		if status != exitFailed || stdout != "" || strings.Count(stderr, "connection refused") != 1 {
+			t.Errorf("status %d, stdout %q, stderr %q", status, stdout, stderr)
+		}
+	})
+}
