@@ -184,6 +184,9 @@ func (b *backupFlags) openServer(ctx context.Context) error {
 	var found *evidence.Finding // one comparison serves all attempts of a run
 	b.Srvr = func() (words.Srvr, error) {
 		srvr, addr, err := b.askSrvr(ctx, files)
+		if errors.Is(err, words.ErrNotServing) {
+			return srvr, fmt.Errorf("%s: %w", addr, err)
+		}
 		if err != nil || b.ownsPort(files, srvr) {
 			return srvr, err
 		}

@@ -77,11 +77,16 @@ The exit status is 1 if the restore fails or is canceled, and 2 for a usage erro
 }
 
 func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 && !cmd.Flags().Changed("from") {
-		return fmt.Errorf("unexpected argument %q; pass the backup with --from\nusage: %s", args[0], cmd.UseLine())
-	}
 	if len(args) > 0 {
-		return fmt.Errorf("unexpected argument %q; does a flag lack its value?\nusage: %s", args[0], cmd.UseLine())
+		hint := "does a flag lack its value, or a value its quotes?"
+		switch {
+		case r.path != "":
+		case !cmd.Flags().Changed("from"):
+			hint = "pass the backup with --from"
+		case r.to == "" && len(r.admin) == 0:
+			hint = "pass the destination with --to"
+		}
+		return fmt.Errorf("unexpected argument %q; %s\nusage: %s", args[0], hint, cmd.UseLine())
 	}
 	if r.path != "" && r.to == "" && len(r.admin) == 0 {
 		if r.expireSessions {

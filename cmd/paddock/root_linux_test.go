@@ -103,6 +103,12 @@ func TestRootLeavesNoTrap(t *testing.T) {
 	h.run(serversUser, writingCommands[1], 1, "out/chains belongs to user 0 and has mode 07")
 }
 
+func TestBackupToRootsDirectory(t *testing.T) {
+	h := newSharedHost(t)
+	must(t, os.Mkdir(h.path("backup"), 0o755))
+	h.run(serversUser, "backup --from data --uncommitted ../backup", 1, "make ../backup writable for this user")
+}
+
 func TestRootLeavesNoTrapInAGroupsTarget(t *testing.T) {
 	h := newSharedHost(t)
 	must(t, os.Mkdir(h.path("home/shared"), 0o700))

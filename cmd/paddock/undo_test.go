@@ -137,6 +137,8 @@ func TestWrongCommandLinesOfUndo(t *testing.T) {
 		"undo /zookeeper/ --acls --since 1m":        "must not end with /",
 		"restore --path /a --from --server h":       `unexpected argument "h"; does a flag lack`,
 		"restore d --to e":                          "pass the backup with --from",
+		"restore --from d e":                        "pass the destination with --to",
+		"restore --path /a --at 2027-01-02 12:00":   "or a value its quotes",
 		"undo a --since 1m":                         "/",
 		"undo /zookeeper/quota --since 1m":          "belongs to the server",
 		"undo /a --since 1m --from d":               "give both",

@@ -54,7 +54,9 @@ func TestSecondRun(t *testing.T) {
 			backUp(t, ofDir(early(t)), dir)
 			before := strings.Fields(names(t, dir))
 			opt.Newest = c.newest
-			if r := backUp(t, opt, dir); r.Full != c.gap || (len(r.Warnings) > 0) != c.gap {
+			r := backUp(t, opt, dir)
+			namesNewest := strings.Contains(fmt.Sprint(r.Warnings), "--newest")
+			if r.Full != c.gap || (len(r.Warnings) > 0) != c.gap || namesNewest != c.newest {
 				t.Errorf("%+v", r)
 			}
 			wantState(t, dir, opt.DataDir, storage.Latest)

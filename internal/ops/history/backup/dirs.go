@@ -34,7 +34,11 @@ func claim(dir string) (unlock func(), err error) {
 	if err := makeDir(dir); err != nil {
 		return nil, err
 	}
-	if unlock, err = dirlock.LockIfPossible(dir); err != nil {
+	unlock, err = dirlock.LockIfPossible(dir)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		err = fmt.Errorf("%w; make %s writable for this user, or run the command as its owner", err, dir)
+	case err != nil:
 		err = fmt.Errorf("%w; a backup or a restore takes the same lock", err)
 	}
 	return unlock, err

@@ -162,9 +162,12 @@ func (r *run) addBase(p *plan, snapshots []storage.File, have end) (end, error) 
 			continue
 		}
 		if p.First = shows; have.zxid != none {
-			p.Warnings = append(p.Warnings, fmt.Sprintf("the transaction logs have a gap since the last backup, "+
-				"so there are no restore points between %s and %s",
-				have.zxid, p.First))
+			cause := "the transaction logs have a gap since the last backup"
+			if r.Newest {
+				cause = "--newest skips the transaction logs since the last backup, or they have a gap"
+			}
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%s, so there are no restore points between %s and %s",
+				cause, have.zxid, p.First))
 		}
 		return end{zxid: f.Zxid}, nil
 	}
