@@ -56,6 +56,10 @@ func (a Admin) URLs() (urls []*url.URL, err error) {
 			s = scheme + "://" + s
 		}
 		u, err := url.Parse(s)
+		if err == nil && u.Scheme == "http" && a.TLS != nil {
+			return nil, fmt.Errorf("%q is neither HOST:PORT nor an https URL, but flags or CLIENT_JVMFLAGS enable TLS: "+
+				"if the admin server has no TLS, pass --tls=false", s)
+		}
 		if err != nil || u.Host == "" || u.Scheme != scheme && u.Scheme != "https" {
 			return nil, fmt.Errorf("%q is neither HOST:PORT nor an %s URL", s, scheme)
 		}
