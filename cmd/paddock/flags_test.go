@@ -181,3 +181,17 @@ func TestCompletionOffersShellCommands(t *testing.T) {
 		})
 	}
 }
+
+func TestRequiredFlagsOfChopAndRepair(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"log chop log.1 --output x":  "--at is required",
+		"snapshot chop d --output x": "--at is required",
+		"snapshot repair d":          "--output is required",
+	} {
+		out, _ := paddock(strings.Fields(line)...).CombinedOutput()
+		if !strings.Contains(string(out), want) {
+			t.Errorf("%s: %q", line, out)
+		}
+	}
+}

@@ -30,7 +30,7 @@ func logCommand() *cobra.Command {
 		inspectCommand("compare SOURCE SOURCE", "print the transactions that differ",
 			cobra.ExactArgs(2), compareLogs, filterFlags, overlapFlag),
 		inspectCommand("chop FILE --at POINT --output FILE", "copy a log up to a transaction",
-			cobra.ExactArgs(1), chopLog, atFlag, outputFlag),
+			cobra.ExactArgs(1), chopLog, requiredAtFlag, outputFlag),
 		inspectCommand("repair FILE --output FILE", "write a repaired copy of a log",
 			cobra.ExactArgs(1), repairLog, repairFlags, outputFlag))
 }
@@ -44,7 +44,7 @@ func snapshotCommand() *cobra.Command {
 		inspectCommand("compare SOURCE SOURCE", "print the znodes and sessions that differ",
 			cobra.ExactArgs(2), compareTrees, filterFlags, atFlag),
 		inspectCommand("chop SOURCE --at POINT --output DIR", "write a data directory with the tree as of a transaction",
-			cobra.ExactArgs(1), rebuildTree, atFlag, outputFlag),
+			cobra.ExactArgs(1), rebuildTree, requiredAtFlag, outputFlag),
 		inspectCommand("repair SOURCE --output DIR", "write a data directory from the newest readable snapshot and the logs",
 			cobra.ExactArgs(1), rebuildTree, acceptLossFlag, outputFlag))
 }
@@ -87,6 +87,7 @@ type inspection struct {
 	json, data, overlap bool
 	acceptLoss          bool
 	output              string
+	needsAt             bool
 	from                []string
 
 	sources []*past.Files
@@ -162,9 +163,9 @@ func inspectCommand(use, short string, args cobra.PositionalArgs, run inspectFun
 			switch in.from = append(in.from, given...); {
 			case args(cmd, in.from) != nil:
 				return errors.New("usage: " + cmd.UseLine())
-			case strings.Contains(use, "--at") && !cmd.Flags().Changed("at"):
+			case in.needsAt && !cmd.Flags().Changed("at"):
 				return errors.New("--at is required")
-			case strings.Contains(use, "--output") && in.output == "":
+			case cmd.Flags().Lookup("output") != nil && in.output == "":
 				return errors.New("--output is required")
 			}
 			return nil
@@ -243,6 +244,11 @@ func filterFlags(cmd *cobra.Command, in *inspection) {
 
 func atFlag(cmd *cobra.Command, in *inspection) {
 	cmd.Flags().Var(&in.at, "at", "include transactions up to this point in time")
+}
+
+func requiredAtFlag(cmd *cobra.Command, in *inspection) {
+	atFlag(cmd, in)
+	in.needsAt = true
 }
 
 func outputFlag(cmd *cobra.Command, in *inspection) {
