@@ -64,7 +64,7 @@ func TestImageWithAnotherUser(t *testing.T) {
 	r.uid, r.gid = 4321, 4321
 	refused := r.command(command...)
 	out, _ := refused.CombinedOutput()
-	contains(t, string(out)+refused.ProcessState.String(), "user 4321 cannot write /data/myid", "exit status 3")
+	contains(t, string(out)+refused.ProcessState.String(), "user 4321 cannot write /data/myid", ":nocopy", "exit status 3")
 
 	r.gid = 0
 	start(t, r.command(append(command, "--set", "admin.serverPort=8082")...))

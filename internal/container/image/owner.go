@@ -44,7 +44,8 @@ func adviseUser(denial error, dir string) error {
 	if err != nil || user == "0" {
 		user = "root"
 	}
-	return fmt.Errorf(`%w; run "chown -hR %d DIRECTORY" on the host if only this server keeps files there, `+
+	return fmt.Errorf(`%w; run "chown -hR %d DIRECTORY" on the host if only this server keeps files there `+
+		`(and mount an empty named volume with ":nocopy", or Docker resets its owner), `+
 		`or give the container the directory's user, as with "user: %s" in Compose or runAsUser in Kubernetes`,
 		denial, os.Getuid(), user)
 }

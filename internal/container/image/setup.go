@@ -64,6 +64,9 @@ func read(environ []string, root string) (*Setup, error) {
 	s.confluent()
 	s.checkRestore()
 	s.checkUnknown()
+	if strings.Contains(s.vars["ZOO_LOG4J_PROP"], "ROLLINGFILE") {
+		s.Warnings = append(s.Warnings, "ZOO_LOG4J_PROP has no effect; to write a log file, set log.toFile=true")
+	}
 	if len(s.problems) > 0 {
 		return nil, errors.Join(s.problems...)
 	}

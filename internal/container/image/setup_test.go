@@ -133,6 +133,7 @@ func TestVariablesAreNotDropped(t *testing.T) {
 		"ZOOKEEPER_SERVERS=a:1:2;b:1:2":                  "refused: ZOOKEEPER_SERVERS needs ZOOKEEPER_SERVER_ID",
 		"ZOO_CFG_tick_tock=5":                            "warned: ZOO_CFG_tick_tock is not a known variable and has no effect",
 		"ZOO_TICKTIME=5":                                 "warned: ZOO_TICKTIME is not a known variable and has no effect; did you mean ZOO_TICK_TIME?",
+		"ZOO_LOG4J_PROP=INFO,ROLLINGFILE":                "warned: ZOO_LOG4J_PROP has no effect",
 		"ZOOKEEPER_SASL_ENABLED=false":                   "warned: ZOOKEEPER_SASL_ENABLED",
 		"ZOO_TLS_QUORUM_KEYSTORE_FILE=/k":                "warned: ZOO_TLS_QUORUM_KEYSTORE_FILE has no effect without",
 		"ZOO_SERVER_USERS=a,b ZOO_SERVER_PASSWORDS=hush": "refused: ZOO_SERVER_USERS has 2",
