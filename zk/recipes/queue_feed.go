@@ -234,7 +234,7 @@ func (f *feed) close() {
 	}
 }
 
-// flush waits until the events that the client has received are applied.
+// flush waits until the events in the watchers' channels are applied. Those in their backlogs may follow later.
 func (f *feed) flush() {
 	flushed := make(chan struct{})
 	select {
