@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/local"
 )
 
@@ -68,7 +69,7 @@ func exampleCommand(args []string, flags ...string) string {
 			arg = "--auth=SCHEME:DATA"
 		}
 		arg = urlCredentials.ReplaceAllString(arg, "://USER:PASSWORD@")
-		words = append(words, quoteArgument(arg))
+		words = append(words, shellenv.Quote(arg))
 	}
 	end := slices.Index(words, "--")
 	if end < 0 {
@@ -78,15 +79,4 @@ func exampleCommand(args []string, flags ...string) string {
 	return "paddock " + strings.Join(words, " ")
 }
 
-var (
-	urlCredentials = regexp.MustCompile(`://[^/]*:[^/]*@`)
-	plainArgument  = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-)
-
-// quoteArgument quotes arg for a POSIX shell, if necessary.
-func quoteArgument(arg string) string {
-	if plainArgument.MatchString(arg) {
-		return arg
-	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-}
+var urlCredentials = regexp.MustCompile(`://[^/]*:[^/]*@`)

@@ -113,7 +113,8 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; repeated sequence numbers can lose data")
 	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "confirm that clients with this login are stopped, to restore high counters without --auth digest")
 	f.IntVar(&w.options.MaxRaise, "max-raise", subtree.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
-	f.IntVar(&w.options.MaxRequest, "max-request", subtree.MaxRequest, "maximum `BYTES` per transaction; must be below jute.maxbuffer")
+	f.IntVar(&w.options.MaxRequest, "max-request", 0,
+		"maximum `BYTES` per transaction; must be below jute.maxbuffer (default: from zoo.cfg, or else 1000000)")
 }
 
 func (w *writeFlags) setSessions(list string) (err error) {
@@ -138,7 +139,7 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 		return fmt.Errorf("%s, for example:\n  %s", advice, exampleCommand(os.Args[1:], missing...))
 	case w.interactive && f.Lookup("from").Value.String() == "-":
 		return errInputTaken
-	case w.options.MaxRaise < 1 || w.options.MaxRequest < 1:
+	case w.options.MaxRaise < 1 || f.Changed("max-request") && w.options.MaxRequest < 1:
 		return errors.New("--max-raise and --max-request must be positive")
 	}
 	return undo.CheckPath(path)
@@ -188,6 +189,7 @@ func (w *writeFlags) write(ctx context.Context, files *past.Files, c *zk.Client,
 		return plainInterrupt(err)
 	}
 	w.options.Progress, w.options.Digests = terminal.NewProgress(os.Stderr), w.login.Digests()
+	w.options.MaxBuffer = files.MaxBuffer()
 	w.options.Preview = w.dryRun || w.interactive
 	plan, err := r.approvedPlan(ctx, target)
 	if err != nil {

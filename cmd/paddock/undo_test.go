@@ -37,6 +37,29 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1, "paddock: stopped after 0 of 2 *whom the ACL allows*")
 }
 
+func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
+	t.Parallel()
+	settings := map[string]string{"jute.maxbuffer": "4194304"}
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: paddock("server").Args, Settings: settings})
+	e.Start()
+	s := e.Servers[e.Leader()%3]
+	c := servertest.Connect(t, s.Addr())
+	ops := slices.Concat([]zk.Op{zk.CreateOp("/a", nil, zk.OpenACL, 0)},
+		slices.Repeat([]zk.Op{zk.SetOp("/a", nil, zk.AnyVersion)}, 1000),
+		[]zk.Op{zk.SetOp("/a", make([]byte, 2_000_000), zk.AnyVersion)})
+	_, err := c.Multi(t.Context(), ops...)
+	must(t, err)
+	for _, command := range []string{"undo /a --since 1h", "restore --path /a --at " + c.LastZxid().String()} {
+		must(t, c.Delete(t.Context(), "/a", 1001))
+		servertest.Await(t, "the deletion in the log", func() bool {
+			return paddock("get", "/a", "--stat", "--from", s.ConfigFile()).Run() != nil
+		})
+		command += " --server " + s.Addr()
+		wantPast(t, s.ConfigFile(), command+" --max-request 1000000", 1, "*2.0 GB*--max-request 4194240, or --no-versions")
+		wantPast(t, s.ConfigFile(), command, 0, "1 created, * in 1 transaction")
+	}
+}
+
 func TestSubtreeFromABackupOverTLS(t *testing.T) {
 	t.Parallel()
 	old, dir := startServer(t, paddock("server")), t.TempDir()

@@ -181,3 +181,13 @@ func TestWatchStream(t *testing.T) {
 		deep.ends(exitOK, " Disconnected\n")
 	})
 }
+
+func TestImportWarnsOfTheSumOfItsCounters(t *testing.T) {
+	const export = `{"format":1,"root":"/a","znodes":[{"path":"/a","counter":600000},{"path":"/a/b","counter":600000}]}`
+	stdout, stderr, status := lines(t, export, "-server", serverAddr(t), "import", "-n", "-")
+	const want = "warning: this operation writes about 128 MB to the transaction log of every server, " +
+		"mostly to raise sequence counters\n"
+	if status != exitOK || !strings.HasPrefix(stderr, want) || strings.Contains(stdout, "warning") {
+		t.Errorf("status %d, stdout %q, stderr %q", status, stdout, stderr)
+	}
+}

@@ -118,6 +118,9 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 	for _, lost := range plan.Lost {
 		s.warn("warning: %v", withRemedy(lost))
 	}
+	if text := plan.Cost().Warning(); text != "" {
+		s.warn("warning: %s", text)
+	}
 	if dry {
 		if err := plan.Changes(func(ch subtree.Change) error { return s.wouldDo(ctx, ch.Action, ch.Path) }); err != nil {
 			return err

@@ -47,6 +47,14 @@ func (f *Files) Warnf(format string, args ...any) {
 	}
 }
 
+// MaxBuffer returns the jute.maxbuffer of the server that wrote the files, or 0 without its configuration.
+func (f *Files) MaxBuffer() int {
+	if f.Config == nil {
+		return 0
+	}
+	return int(f.Config.JuteMaxBuffer)
+}
+
 // A listing is the files as one call sees them.
 type listing struct {
 	*Files

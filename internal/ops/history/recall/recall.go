@@ -63,6 +63,8 @@ type Reader struct {
 	Warnings []string // the limits of the answers so far
 	Clients  []string // more files that name authors, as for past.Files.History
 
+	MaxBuffer int // as in undo.Options
+
 	archive *Archive
 	files   *past.Files
 	client  *zk.Client

@@ -22,7 +22,8 @@ func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool, ses
 	if err != nil {
 		return nil, err
 	}
-	options := undo.Options{Digests: r.rights.Digests, Old: r.rights.Old, NoFlags: true, Merge: merge}
+	options := undo.Options{Digests: r.rights.Digests, Old: r.rights.Old, NoFlags: true, Merge: merge,
+		MaxBuffer: r.MaxBuffer}
 	plan, err := undo.NewPlan(ctx, r.client, target, options)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,19 +20,24 @@ const highCost = 10_000
 // schedule divides the writes into transactions. If it refuses the plan, the error lists all
 // that the plan needs, so that the user does not discover the flags one run at a time.
 func (p *Plan) schedule(ctx context.Context) error {
+	p.MaxRequest = cmp.Or(p.opt.MaxRequest, p.requestSize(p.opt.MaxBuffer))
 	if p.opt.Preview {
 		p.noteCost()
 		p.noteForbidden(ctx)
 	}
 	tooHigh := p.checkRaise()
+	tooLarge := p.checkRepeats()
 	if tooHigh != nil {
 		for _, j := range p.jobs { // bound the work of scheduling a plan that will not run
 			j.Sets = min(j.Sets, subtree.DefaultMaxRaise)
 			j.Behind = min(j.Behind, subtree.DefaultMaxRaise)
 		}
 	}
-	err := errors.Join(tooHigh, p.withRemedy(p.Schedule(ctx)))
+	err := errors.Join(tooHigh, tooLarge, p.withRemedy(p.Schedule(ctx)))
 	if err == nil {
+		if text := p.Cost().Warning(); text != "" {
+			p.notef("%s", text)
+		}
 		return nil
 	}
 	for _, note := range p.Notes {

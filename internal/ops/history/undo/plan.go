@@ -26,12 +26,13 @@ type Options struct {
 	NoVersions bool
 	NoCounters bool
 	MaxRaise   int               // of one version or counter; 0 is the default
-	MaxRequest int               // bytes in one transaction; 0 is the default
+	MaxRequest int               // bytes in one transaction; 0 follows MaxBuffer
+	MaxBuffer  int               // the server's jute.maxbuffer; 0 if unknown
 	Progress   progress.Reporter // may be nil
 	NoFlags    bool              // the caller has no command line, so errors must not tell it to add a flag
 	Old        bool              // as in subtree.Rights
 	Merge      bool              // take a change out of a value that was changed again; needs a preview
-	Preview    bool              // also note a high cost, and ACLs that may refuse the writes
+	Preview    bool              // also note a high number of writes, and ACLs that may refuse the writes
 
 	// One of these guards a high counter against clients that share the session's login.
 	Digests        []string // "user:password" of the session's logins
@@ -83,7 +84,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}, running: tallies{}}
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests, Old: opt.Old},
-		MaxRequest: cmp.Or(opt.MaxRequest, subtree.MaxRequest), CountTransactions: true, Resumable: true, Guard: p.guardCounter}
+		CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.compareACLs, p.survey} {
 		if err := step(ctx); err != nil {

@@ -35,6 +35,7 @@ type Login struct {
 	Auth      []Credential
 	ReadOnly  bool // accept a read-only server
 	CheckSize bool // send no request above MaxRequest
+	MaxBuffer int  // the servers' jute.maxbuffer, if known; it raises the limit of CheckSize
 	Wait      bool // keep trying to connect until Timeout, instead of failing fast
 	Hooks     zk.Hooks
 }
@@ -119,7 +120,7 @@ func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error
 		opts = append(opts, zk.WithReadOnly())
 	}
 	if l.CheckSize {
-		opts = append(opts, zk.WithMaxRequest(l.MaxRequest()))
+		opts = append(opts, zk.WithMaxRequest(max(l.MaxRequest(), l.MaxBuffer)))
 	}
 	wait, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()

@@ -153,6 +153,9 @@ func (p *Copy) IsMove() bool { return p.source != nil }
 // Summary counts the changes.
 func (p *Copy) Summary() Summary { return p.plan.Summary() }
 
+// Cost is like [Plan.Cost].
+func (p *Copy) Cost() Cost { return p.plan.Cost() }
+
 // Apply is like [Plan.Apply].
 func (p *Copy) Apply(ctx context.Context, line progress.Reporter) (int, error) {
 	return p.plan.Apply(ctx, line)

@@ -34,6 +34,7 @@ type Plan struct {
 	stream       func(visit func(*Write) error) error // if not nil, it replaces Writes, and its writes are scheduled
 	scheduled    bool
 	transactions int
+	cost         Cost
 	setsACLs     bool
 	summary      Summary
 }
@@ -90,11 +91,13 @@ func (p *Plan) count() error {
 	n, aclSets := map[Action]int{}, 0
 	err := p.eachBatch(func(w *Write) {
 		aclSets += w.ACLSets
+		p.cost.addACLs(p.whole(w))
 		for _, a := range w.actions() {
 			n[a]++
 		}
-	}, func([]piece) error {
+	}, func(batch []piece) error {
 		p.transactions++
+		p.cost.addBatch(batch)
 		return nil
 	})
 	p.transactions, p.setsACLs = p.transactions+aclSets, aclSets > 0

@@ -36,6 +36,9 @@ type Ensemble struct {
 	releases releases
 	once     sync.Once
 	chains   chains.Source // keeps the last download
+
+	readConfig    sync.Once
+	juteMaxBuffer int
 }
 
 var prefixText = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`) // it needs no escape in a URL, a cookie or HTML

@@ -36,6 +36,17 @@ func (e *Ensemble) OpenFiles(ctx context.Context) (*past.Files, error) {
 	return files, err
 }
 
+// maxBuffer returns the jute.maxbuffer in the zoo.cfg of --from, or 0. It reads the file once,
+// because the sessions and the plans of undo must agree on the limit.
+func (e *Ensemble) maxBuffer() int {
+	e.readConfig.Do(func() {
+		if files, err := past.Locate(e.From); err == nil { // OpenFiles reports errors
+			e.juteMaxBuffer = files.MaxBuffer()
+		}
+	})
+	return e.juteMaxBuffer
+}
+
 func noHistory(format string, args ...any) *Error {
 	return Errorf(http.StatusNotImplemented, "NoHistory", format, args...)
 }
@@ -68,6 +79,7 @@ func (c *Call) History(client *zk.Client) (*recall.Reader, error) {
 	}
 	r := e.archive.Reader(files, client, rights)
 	r.Clients = e.Clients
+	r.MaxBuffer = e.maxBuffer()
 	if found.For(evidence.ShowHistory) == evidence.Warn {
 		r.Warnings = append(r.Warnings, doubt.Error())
 	}

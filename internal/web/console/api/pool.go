@@ -110,6 +110,7 @@ func (s *Session) run(ctx context.Context) {
 	defer close(s.closed)
 	login := s.ensemble.Login.As(s.credentials...)
 	login.CheckSize = true // a large request would cut the connection for all calls that share it
+	login.MaxBuffer = s.ensemble.maxBuffer()
 	login.Hooks.Call = s.observe
 	s.client, s.err = login.Dial(ctx)
 	close(s.ready)

@@ -150,6 +150,9 @@ func (r request) apply(plan *subtree.Copy, asked consent, warnings []string) err
 	for _, lost := range plan.Lost {
 		p.Warnings = append(p.Warnings, lost.Error())
 	}
+	if text := plan.Cost().Warning(); text != "" {
+		p.Warnings = append(p.Warnings, text)
+	}
 	if err := plan.Changes(func(c subtree.Change) error { p.add(c); return nil }); err != nil {
 		return err
 	}

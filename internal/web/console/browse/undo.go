@@ -6,8 +6,11 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"path"
+	"strconv"
 	"strings"
 
+	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/subtree"
@@ -56,6 +59,9 @@ func undoChanges(r request, b *undoing) error {
 		return err
 	}
 	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge, sessions...)
+	if e, ok := errors.AsType[*undo.RepeatError](err); ok {
+		return api.Errorf(http.StatusConflict, "Refused", "%v", err).WithHint("Run: " + r.undoCommand(b, q, e))
+	}
 	if err != nil {
 		return refusal(err)
 	}
@@ -76,6 +82,32 @@ func undoChanges(r request, b *undoing) error {
 		}
 		return nil
 	})
+}
+
+// undoCommand returns the command line for an undo that the console has refused. It has no credentials.
+func (r request) undoCommand(b *undoing, q past.Query, refused *undo.RepeatError) string {
+	chroot := r.client.Chroot()
+	words := []string{"paddock", "undo", path.Join(chroot, q.Path), "--since", q.Since.String()}
+	if !q.Until.IsLatest() {
+		words = append(words, "--until", q.Until.String())
+	}
+	if sessions := cmp.Or(b.Session, strings.Join(b.Sessions, ",")); sessions != "" {
+		words = append(words, "--session", sessions)
+	}
+	if b.Values {
+		words = append(words, "--values")
+	}
+	servers := strings.TrimSuffix(r.Ensemble.Login.Servers, chroot)
+	words = append(words, "-i", "--from", r.Ensemble.From, "--server", servers)
+	if refused.MaxRequest > 0 {
+		words = append(words, "--max-request", strconv.Itoa(refused.MaxRequest))
+	} else {
+		words = append(words, "--no-versions")
+	}
+	for i, word := range words {
+		words[i] = shellenv.Quote(word)
+	}
+	return strings.Join(words, " ")
 }
 
 type restoring struct {
