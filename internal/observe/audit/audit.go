@@ -32,6 +32,8 @@ const (
 type Event struct {
 	Session                                            int64
 	User, IP, Operation, Znode, ZnodeType, ACL, Result string
+
+	Repeats int // how many operations of a multi the event stands for
 }
 
 // Log is an audit log. It is safe for concurrent use if its writer is.
@@ -85,12 +87,17 @@ func (l *Log) Record(e Event) {
 	}
 	fields := []field{{"session", session}, {"user", e.User}, {"ip", e.IP}, {"operation", e.Operation},
 		{"znode", e.Znode}, {"znode_type", e.ZnodeType}, {"acl", e.ACL}, {"result", e.Result}}
+	if e.Repeats > 0 {
+		fields = append(fields, field{repeatsKey, strconv.Itoa(e.Repeats)})
+	}
 	if l.json {
 		l.out.Write(jsonLine(level, "audit", fields))
 	} else {
 		l.out.Write(textLine(level, fields))
 	}
 }
+
+const repeatsKey = "repeats" // the only field that is a number in JSON
 
 type field struct{ key, value string }
 
@@ -113,7 +120,9 @@ func jsonLine(level, msg string, fields []field) []byte {
 	b := time.Now().AppendFormat(append(make([]byte, 0, 256), `{"time":"`...), time.RFC3339Nano)
 	b = append(b, `","level":"`+level+`","msg":"`+msg+`"`...)
 	for _, f := range fields {
-		if f.value != "" {
+		if f.key == repeatsKey {
+			b = append(b, `,"`+f.key+`":`+f.value...)
+		} else if f.value != "" {
 			b = append(b, `,"`+f.key+`":"`...)
 			b = append(appendValue(b, f.value, true), '"')
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -167,4 +168,58 @@ func TestClientsCannotForgeAuditEvents(t *testing.T) {
 			t.Errorf("got\n%swant\n%s", got, want)
 		}
 	})
+}
+
+func TestRepeatsInAMultiAreOneEvent(t *testing.T) {
+	create, remove := zk.CreateOp("/a", nil, open, 0), zk.DeleteOp("/a", -1)
+	set, numbered := zk.SetOp("/", nil, -1), zk.CreateOp("/n-", nil, open, zk.Sequential)
+	for name, tt := range map[string]struct {
+		ops    []zk.Op
+		events int
+		want   string // the end of the log
+	}{
+		"ten":        {slices.Repeat([]zk.Op{set}, 10), 10, "operation=setData|znode=/|result=success\n"},
+		"eleven":     {slices.Repeat([]zk.Op{set}, 11), 1, "operation=setData|znode=/|result=success|repeats=11\n"},
+		"sequential": {slices.Repeat([]zk.Op{numbered}, 11), 11, "0010|znode_type=persistent_sequential|result=success\n"},
+		"interleaved": {append(slices.Repeat([]zk.Op{create, set, remove}, 20), create), 3,
+			"operation=create|znode=/a|znode_type=persistent|result=success|repeats=21\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				c, log := single(t, nil)
+				if _, err := c.Multi(t.Context(), tt.ops...); err != nil {
+					t.Fatal(err)
+				}
+				got := strings.ReplaceAll(log.String(), "\t", "|")
+				if len(log.Lines()) != tt.events || !strings.HasSuffix(got, tt.want) {
+					t.Errorf("got\n%swant %d events that end with\n%s", got, tt.events, tt.want)
+				}
+			})
+		})
+	}
+}
+
+func TestRepeatsOfAClientThatLeavesEarly(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		e, all := ensemble(t, map[string]string{"flushDelay": "500", "maxWriteQueuePollTime": "500"})
+		follower := e.Leader()%3 + 1
+		c := servertest.Connect(t, e.Addr(follower))
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		c.Multi(ctx, slices.Repeat([]zk.Op{zk.CreateOp("/n-", nil, open, zk.Sequential), zk.SetOp("/", nil, -1)}, 11)...)
+		c.Detach()
+		log := all[follower]
+		log.Await(t, "operation=setData\tznode=/\tresult=invoked\trepeats=11")
+		if len(log.Lines("znode=/n-")) != 11 {
+			t.Errorf("want each sequential create:\n%s", log)
+		}
+	})
+}
+
+func TestRepeatsInJSON(t *testing.T) {
+	var log strings.Builder
+	audit.New(&log, logging.JSON).Record(audit.Event{Result: audit.Success, Repeats: 11})
+	if want := `"result":"success","repeats":11}` + "\n"; !strings.HasSuffix(log.String(), want) {
+		t.Errorf("got %swant %s", &log, want)
+	}
 }
