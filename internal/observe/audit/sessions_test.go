@@ -4,6 +4,7 @@ package audit
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -72,6 +73,35 @@ func TestClientLogNamesTheClientAtAZxid(t *testing.T) {
 		if got := s.Client(7, z); got != want {
 			t.Errorf("at %s: %+v, want %+v", z, got, want)
 		}
+	}
+}
+
+func TestRepeatedClientsAreNotParsedAgain(t *testing.T) {
+	for _, format := range []logging.Format{logging.Text, logging.JSON} {
+		var log strings.Builder
+		events := New(&log, format)
+		for i := range 1000 {
+			events.Record(Event{Session: 7, User: "ann", IP: "::1", Operation: "delete", Znode: fmt.Sprint("/", i)})
+		}
+		events.Record(Event{Session: 7, User: "bob", IP: "::1", Operation: "delete"})
+		allocs := testing.AllocsPerRun(1, func() {
+			var s Sessions
+			n, err := s.Read(strings.NewReader(log.String()))
+			if got := s.Client(7, 1); n != 1001 || err != nil || got != (Client{"::1", "ann,bob"}) {
+				t.Errorf("%v: %+v from %d lines, %v", format, got, n, err)
+			}
+		})
+		if allocs > 500 {
+			t.Errorf("%v: %.0f allocations for 1001 lines", format, allocs)
+		}
+	}
+}
+
+func TestRestOfALongLineIsSkipped(t *testing.T) {
+	const line = `{"msg":"client","session":"0x1","zxid":"0x1"}`
+	text := line + strings.Repeat(" ", maxLine-len(line)) + line + "\n" + line
+	if n, err := new(Sessions).Read(strings.NewReader(text)); n != 2 || err != nil {
+		t.Errorf("understood %d lines, want 2: %v", n, err)
 	}
 }
 

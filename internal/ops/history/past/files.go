@@ -47,6 +47,9 @@ func (f *Files) Warnf(format string, args ...any) {
 	}
 }
 
+// ForgetWarnings lets Warnf repeat the warnings so far, for a caller that has discarded them.
+func (f *Files) ForgetWarnings() { f.warned = nil }
+
 // MaxBuffer returns the jute.maxbuffer of the server that wrote the files, or 0 without its configuration.
 func (f *Files) MaxBuffer() int {
 	if f.Config == nil {

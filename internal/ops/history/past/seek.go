@@ -4,6 +4,7 @@ package past
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -11,6 +12,24 @@ import (
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
+
+// RecentStarts returns ever earlier values for q.Since, for a caller that wants the last changes of q.
+// The first covers two logs. The others add at most a third to the cost of reading the whole range.
+func (f *Files) RecentStarts(ctx context.Context, q Query) (starts []Moment) {
+	l, err := f.listFrom(ctx, q.Until)
+	if err != nil || len(l.logs) == 0 { // reading the changes reports the error
+		return nil
+	}
+	logs := l.logs
+	if !q.Since.IsLatest() {
+		logs = l.logsFrom(q.Since)
+	}
+	end := len(logs) - len(l.logsFrom(q.Until)) + 1
+	for n := 2; n < end && (n == 2 || 4*n <= end); n *= 4 {
+		starts = append(starts, AtZxid(logs[end-n].Zxid+1)) // the first transaction would need the log before
+	}
+	return starts
+}
 
 // logsFrom returns the log that has the last transaction of m, and all later ones.
 func (l *listing) logsFrom(m Moment) []storage.File {

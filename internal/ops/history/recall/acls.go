@@ -11,6 +11,7 @@ import (
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -89,6 +90,27 @@ func (l lastACLs) note(c past.Change) {
 	case c.Op == change.Delete && alive:
 		all[len(all)-1].end = c.Zxid
 	}
+}
+
+// survived reports whether the server still has the znodes that were at these paths after z. The server
+// then checks their present ACLs, and the logs after z have no last ACL for them.
+func (r *Reader) survived(ctx context.Context, z proto.Zxid, paths ...string) bool {
+	paths = slices.Compact(slices.Sorted(slices.Values(paths)))
+	return subtree.Each(len(paths), func(i int) error {
+		stat, exists, err := r.client.Exists(ctx, r.rel(paths[i]))
+		if err == nil && (!exists || stat.Czxid > z) {
+			return zk.ErrNoNode
+		}
+		return err
+	}) == nil
+}
+
+// noteLater adds to last the changes at or below root after z.
+func (r *Reader) noteLater(ctx context.Context, last lastACLs, root string, z proto.Zxid) error {
+	return r.files.Changes(ctx, past.Query{Path: root, Since: past.AtZxid(z + 1)}, func(c past.Change) error {
+		last.note(c)
+		return nil
+	}, func(past.Gap) error { return nil })
 }
 
 // refusedNow reports whether the server or a last ACL refuses the znode of c, or one between it and root.

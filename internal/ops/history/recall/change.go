@@ -41,7 +41,11 @@ func (r *Reader) change(ctx context.Context, path string, z proto.Zxid) (before,
 	if before != nil {
 		after, lists = new(*before), append(lists, before.ACL)
 	}
-	err = r.files.Changes(ctx, past.Query{Path: at, Since: past.AtZxid(z)}, func(c past.Change) error {
+	q := past.Query{Path: at, Since: past.AtZxid(z)}
+	if r.survived(ctx, z, at) {
+		q.Until = q.Since
+	}
+	err = r.files.Changes(ctx, q, func(c past.Change) error {
 		if c.Path == at {
 			if last.note(c); c.Zxid == z {
 				after = apply(after, c)
@@ -71,12 +75,10 @@ func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte,
 	if z == nil {
 		return nil, fmt.Errorf("at %s: %w", p, &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoNode})
 	}
-	err = r.files.Changes(ctx, past.Query{Path: at, Since: past.AtZxid(p.Zxid + 1)}, func(c past.Change) error {
-		last.note(c)
-		return nil
-	}, func(past.Gap) error { return nil })
-	if err != nil {
-		return nil, err
+	if !r.survived(ctx, p.Zxid, at) {
+		if err := r.noteLater(ctx, last, at, p.Zxid); err != nil {
+			return nil, err
+		}
 	}
 	if err := r.check(ctx, last, p.Zxid, at, z.ACL); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/proto"
 )
@@ -31,12 +32,28 @@ type Page struct {
 // Limits end a Page, at the end of a transaction, once it has reached either of them.
 type Limits struct{ Changes, Transactions int }
 
-// List returns the last changes that q and the filter select.
+// List returns the last changes that q and the filter select. It reads older logs only if the
+// newer ones do not fill the page.
 func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
+	warnings := len(r.Warnings)
+	for _, since := range r.files.RecentStarts(ctx, q) {
+		page, err := r.list(ctx, q, since, filter, limits)
+		if err == nil && page.Older != 0 {
+			return page, nil
+		}
+		r.Warnings = r.Warnings[:warnings]
+		r.files.ForgetWarnings()
+	}
+	return r.list(ctx, q, q.Since, filter, limits)
+}
+
+// list is List for the logs from since on.
+func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filter Filter, limits Limits) (*Page, error) {
 	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
 	var found []Entry
-	// The ACLs need the changes of all sessions, up to the end.
-	err := r.files.History(ctx, past.Query{Path: t.root, Since: q.Since}, r.Clients, func(c past.Change, by past.Author) error {
+	_, end := q.Zxids()
+	all := past.Query{Path: t.root, Since: since, Until: past.AtZxid(end)} // the ACLs need the changes of all sessions
+	err := r.files.History(ctx, all, r.Clients, func(c past.Change, by past.Author) error {
 		last.note(c)
 		if !q.HasPoint(c.Point) && t.acls == nil {
 			return nil
@@ -78,11 +95,12 @@ func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits L
 		return nil, err
 	}
 	slices.Reverse(found)
-	return page, r.fill(ctx, page, t.root, found, last, limits)
+	return page, r.fill(ctx, page, t.root, found, last, end, limits)
 }
 
-// fill gives page the first entries that the session may read now.
-func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry, last lastACLs, limits Limits) error {
+// fill gives page the first entries that the session may read now. last has the changes up to end.
+func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entry,
+	last lastACLs, end proto.Zxid, limits Limits) error {
 	refused, transactions := map[string]bool{}, 0
 	for part := range slices.Chunk(found, min(limits.Changes, limits.Transactions)) {
 		var paths []string
@@ -91,6 +109,12 @@ func (r *Reader) fill(ctx context.Context, page *Page, root string, found []Entr
 		}
 		if err := r.askServer(ctx, refused, paths...); err != nil {
 			return err
+		}
+		if end != storage.Latest && !r.survived(ctx, end, paths...) {
+			if err := r.noteLater(ctx, last, root, end); err != nil {
+				return err
+			}
+			end = storage.Latest
 		}
 		for _, e := range part {
 			if r.refusedNow(refused, last, root, e.Change) {

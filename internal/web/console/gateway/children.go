@@ -4,9 +4,8 @@ package gateway
 
 import (
 	"path"
-	"slices"
+	"sort"
 
-	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 )
@@ -36,8 +35,9 @@ func (g *Gateway) listChildren(c *api.Call) error {
 		return err
 	}
 	page, after := pageJSON{Path: parent, Children: []childJSON{}}, c.Query("after")
-	stat, nodes, err := subtree.Children(c.Context(), client, parent, func(names []string) []string {
-		if names = slices.DeleteFunc(names, func(name string) bool { return name <= after }); len(names) > limit {
+	stat, nodes, err := g.pager.Children(c.Context(), client, parent, func(names []string) []string {
+		names = names[sort.Search(len(names), func(i int) bool { return names[i] > after }):]
+		if len(names) > limit {
 			names, page.Next = names[:limit], names[limit-1]
 		}
 		return names

@@ -10,11 +10,14 @@ package gateway
 import (
 	"sync"
 
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
 )
 
 // A Gateway holds the sessions of /sessions/v1. The zero value is ready.
 type Gateway struct {
+	pager subtree.Pager
+
 	mu       sync.Mutex
 	sessions map[string]*session // by id
 }

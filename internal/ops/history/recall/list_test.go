@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testnet"
+	"paddock/proto"
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+// An agedSite is a server with many short logs, and a stranger who reads them.
+type agedSite struct {
+	*testing.T
+	ann, stranger *zk.Client
+	dir           string
+	read          atomic.Int64 // bytes of the files since the last call of reader
+}
+
+func newAgedSite(t *testing.T) *agedSite {
+	settings := map[string]string{"snapCount": "20", "autopurge.purgeInterval": "0", "clientlog.enable": "false"}
+	server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSettings(settings))
+	s := &agedSite{T: t, ann: server.Connect(), stranger: server.Connect(), dir: server.DataDir()}
+	must(t, s.ann.AddAuth(t.Context(), "digest", []byte("ann:secret")))
+	return s
+}
+
+// set changes a znode n times, and returns the zxids.
+func (s *agedSite) set(path string, n int) (zxids []proto.Zxid) {
+	for range n {
+		_, err := s.ann.Set(s.Context(), path, make([]byte, 5000), zk.AnyVersion)
+		must(s.T, err)
+		zxids = append(zxids, s.ann.LastZxid())
+		synctest.Wait() // for a snapshot
+	}
+	return zxids
+}
+
+func (s *agedSite) reader() *recall.Reader {
+	s.read.Store(0)
+	files := &past.Files{DataDir: s.dir, Disk: vfs.Counted(s.Context(), vfs.OS, func(n int64) { s.read.Add(n) })}
+	return new(recall.Archive).Reader(files, s.stranger, subtree.Rights{})
+}
+
+// page returns the zxids of a page of ten changes, the oldest first.
+func (s *agedSite) page(path string, until past.Moment) (zxids []proto.Zxid, older proto.Zxid) {
+	r := s.reader()
+	limits := recall.Limits{Changes: 10, Transactions: 10}
+	page, err := r.List(s.Context(), past.Query{Path: path, Until: until}, recall.Filter{}, limits)
+	must(s.T, err)
+	if len(page.Gaps) > 0 || len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], past.UnknownAuthors) {
+		s.Errorf("gaps %v, warnings %q", page.Gaps, r.Warnings)
+	}
+	for _, e := range slices.Backward(page.Entries) {
+		zxids = append(zxids, e.Zxid)
+	}
+	return zxids, page.Older
+}
+
+func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newAgedSite(t)
+		create(t, s.ann, "/busy", "")
+		all := s.set("/busy", 2000)
+		check := func(what string) {
+			if n := s.read.Load(); n > 2000*5000/4 {
+				t.Errorf("%s has read %d bytes", what, n)
+			}
+		}
+		if got, _ := s.page("/busy", past.Moment{}); !slices.Equal(got, all[1990:]) {
+			t.Errorf("the first page has %v", got)
+		}
+		check("the first page")
+		if got, _ := s.page("/busy", past.AtZxid(all[1000]).Before()); !slices.Equal(got, all[990:1000]) {
+			t.Errorf("an older page has %v", got)
+		}
+		check("an older page")
+		_, after, err := s.reader().Change(t.Context(), "/busy", all[100])
+		if err != nil || len(after.Data) != 5000 {
+			t.Fatalf("the row has %v, %v", after, err)
+		}
+		check("a row")
+		_, err = s.reader().Value(t.Context(), "/busy", past.AtZxid(all[100]))
+		must(t, err)
+		check("a value")
+	})
+}
+
+func TestPagesHaveEveryChangeOnce(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newAgedSite(t)
+		create(t, s.ann, "/other", "")
+		want := []proto.Zxid{create(t, s.ann, "/a", "")}
+		for _, pause := range []int{0, 3, 400, 30, 0, 100} {
+			want = append(want, s.set("/a", 13)...)
+			s.set("/other", pause)
+		}
+		got, older := s.page("/a", past.Moment{})
+		for older != 0 {
+			var more []proto.Zxid
+			more, older = s.page("/a", past.AtZxid(older).Before())
+			got = append(more, got...)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got  %v\nwant %v", got, want)
+		}
+	})
+}
+
+func TestOldPagesHeedLaterACLs(t *testing.T) {
+	for _, recreated := range []bool{false, true} {
+		t.Run(fmt.Sprint("recreated=", recreated), func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				s := newAgedSite(t)
+				want := []proto.Zxid{create(t, s.ann, "/a", "")}
+				create(t, s.ann, "/a/secret", "")
+				last := s.set("/a/secret", 60)[59]
+				s.set("/a", 100)
+				_, err := s.ann.SetACL(t.Context(), "/a/secret", zk.CreatorAllACL, zk.AnyVersion)
+				must(t, err)
+				must(t, s.ann.Delete(t.Context(), "/a/secret", zk.AnyVersion))
+				if recreated {
+					create(t, s.ann, "/a/secret", "")
+				}
+				if got, _ := s.page("/a", past.AtZxid(last)); !slices.Equal(got, want) {
+					t.Errorf("the page has %v, want %v", got, want)
+				}
+				_, _, rowErr := s.reader().Change(t.Context(), "/a/secret", last)
+				_, valueErr := s.reader().Value(t.Context(), "/a/secret", past.AtZxid(last))
+				if !errors.Is(rowErr, zk.ErrNoAuth) || !errors.Is(valueErr, zk.ErrNoAuth) {
+					t.Errorf("the row gives %v, and the value %v", rowErr, valueErr)
+				}
+			})
+		})
+	}
+}
