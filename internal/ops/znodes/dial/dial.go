@@ -91,6 +91,7 @@ func (l *Login) Load(stderr io.Writer) error {
 	if l.Timeout < time.Millisecond {
 		return errors.New("-timeout: a session needs at least 1ms")
 	}
+	l.reload = true // a session can outlast a certificate
 	if err := l.Settings.Load(stderr); err != nil {
 		return err
 	}

@@ -52,6 +52,8 @@ type Settings struct {
 	// SkipHostnameByDefault makes ssl.hostnameVerification default to false. The certificate chain is still verified.
 	SkipHostnameByDefault bool
 
+	reload bool // follow changes of the stores, until Close
+
 	// Load sets these.
 	props  map[string]string
 	log    *slog.Logger
@@ -108,6 +110,7 @@ func (s *Settings) Load(stderr io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
+	settings.Reload = s.reload
 	s.source, err = certs.Load(settings, s.log)
 	return err
 }

@@ -4,9 +4,11 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -154,12 +156,15 @@ func (s *Session) Client(ctx context.Context) (*zk.Client, error) {
 	case <-ctx.Done():
 		return nil, s.unavailable()
 	}
-	// A channel of SessionEvents would last as long as the session.
+	// A call waits for a connection, and its error says why the last attempt failed, such as a TLS error.
 	for s.err == nil && s.client.State() == zk.Disconnected {
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			return nil, s.unavailable()
+		_, _, err := s.client.Exists(ctx, "/")
+		if ctx.Err() != nil {
+			e := ErrorOf(s.unavailable())
+			if failed, ok := errors.AsType[*zk.Error](err); ok && failed.Cause != nil {
+				e.Message += strings.TrimPrefix(failed.Cause.Error(), ctx.Err().Error())
+			}
+			return nil, e
 		}
 	}
 	if s.err != nil {
