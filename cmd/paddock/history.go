@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
@@ -117,6 +118,9 @@ func (opt *pastFlags) get(ctx context.Context, files *past.Files, out *output.Re
 	}
 	if out.Data = true; opt.stat || opt.json {
 		return out.ZnodeAt(at, z)
+	}
+	if terminal.Is(os.Stdout) {
+		z.Data = []byte(terminal.Escape(string(z.Data)))
 	}
 	if !opt.raw {
 		z.Data = append(z.Data, '\n')

@@ -60,6 +60,26 @@ func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
 	}
 }
 
+func TestValuesCannotControlATerminal(t *testing.T) {
+	t.Parallel()
+	const value, escaped = "a\x1b[2J\u009b", `a\x1b[2J\u009b`
+	s := startServer(t, paddock("server"))
+	_, err := servertest.Connect(t, s.Addr()).Create(t.Context(), "/a", []byte(value), zk.OpenACL, 0)
+	must(t, err)
+	for _, args := range [][]string{
+		{"get", "/a", "--from", s.DataDir},
+		{"get", "/a", "--raw", "--from", s.DataDir},
+		{"toolkit", "txnlog", s.DataDir + "/version-2/log.1"},
+	} {
+		if out := outputOnTerminal(t, paddock(args...)); !strings.Contains(out, escaped) || strings.Contains(out, value) {
+			t.Errorf("%q on a terminal: %q", args, out)
+		}
+		if out, err := paddock(args...).Output(); err != nil || !strings.Contains(string(out), value) {
+			t.Errorf("%q in a pipe: %q, %v", args, out, err)
+		}
+	}
+}
+
 func TestSubtreeFromABackupOverTLS(t *testing.T) {
 	t.Parallel()
 	old, dir := startServer(t, paddock("server")), t.TempDir()

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"time"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/security/acl"
@@ -39,9 +40,19 @@ func NewRecords(w io.Writer, json bool) *Records {
 	}}
 	r := &Records{Writer: bufio.NewWriter(w)}
 	if r.handler = slog.NewTextHandler(r, bare); json {
-		r.handler = slog.NewJSONHandler(r, bare)
+		r.handler = slog.NewJSONHandler(jsonWriter{r}, bare)
 	}
 	return r
+}
+
+// A jsonWriter makes lines of JSON safe for a terminal. Each write must be a whole line.
+type jsonWriter struct{ w io.Writer }
+
+func (j jsonWriter) Write(line []byte) (int, error) {
+	if _, err := io.WriteString(j.w, terminal.EscapeJSON(string(line))); err != nil {
+		return 0, err
+	}
+	return len(line), nil
 }
 
 func (r *Records) print(fields ...any) error {

@@ -20,7 +20,7 @@ func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, s
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(fields map[string]any, text string) {
 		if asJSON {
-			json.NewEncoder(out).Encode(fields)
+			json.NewEncoder(jsonWriter{out}).Encode(fields)
 		} else {
 			fmt.Fprintln(out, text)
 		}

@@ -9,8 +9,8 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/znodes/znode"
 	"paddock/proto"
 	"paddock/zk"
@@ -45,13 +45,7 @@ func writeJSON(w io.Writer, v any) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	// The encoder leaves some characters that a terminal acts on.
-	_, err := io.WriteString(w, replaceControls(text.String(), func(char string) (escape string) {
-		for _, unit := range utf16.Encode([]rune(char)) {
-			escape += fmt.Sprintf(`\u%04x`, unit)
-		}
-		return escape
-	}))
+	_, err := io.WriteString(w, terminal.EscapeJSON(text.String()))
 	return err
 }
 

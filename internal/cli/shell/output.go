@@ -7,10 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/progress"
@@ -60,23 +56,7 @@ func (o *output) safe(text string) string {
 	if !o.terminal {
 		return text
 	}
-	return replaceControls(text, func(char string) string { return strings.Trim(strconv.QuoteToASCII(char), `"`) })
-}
-
-// replaceControls replaces invalid UTF-8 and all control characters but newline and tab.
-func replaceControls(text string, escape func(char string) string) string {
-	var b strings.Builder
-	done := 0
-	for i := 0; i < len(text); {
-		r, n := utf8.DecodeRuneInString(text[i:])
-		if r == utf8.RuneError && n == 1 || unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
-			b.WriteString(text[done:i])
-			b.WriteString(escape(text[i : i+n]))
-			done = i + n
-		}
-		i += n
-	}
-	return b.String() + text[done:]
+	return terminal.Escape(text)
 }
 
 // progress returns the display for a long command. With --json, stderr has only JSON.

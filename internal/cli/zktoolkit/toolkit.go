@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"paddock/internal/cli/terminal"
 )
 
 // A Tool stands for one script.
@@ -39,7 +41,7 @@ func (t Tool) Run(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 		fmt.Fprintln(stdout, strings.TrimSuffix(t.usage, "\n"))
 		return 0
 	}
-	c := &console{bufio.NewScanner(stdin), bufio.NewWriter(stdout)}
+	c := &console{bufio.NewScanner(stdin), bufio.NewWriter(stdout), terminal.Is(stdout)}
 	err := t.run(c, args)
 	if err = cmp.Or(c.out.Flush(), err); err == nil {
 		return 0
@@ -64,9 +66,17 @@ func (e exit) Error() string { return e.message }
 type console struct {
 	in  *bufio.Scanner
 	out *bufio.Writer // Run reports its error
+
+	onTerminal bool
 }
 
-func (c *console) printf(format string, args ...any) { fmt.Fprintf(c.out, format, args...) }
+func (c *console) printf(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if c.onTerminal {
+		text = terminal.Escape(text)
+	}
+	c.out.WriteString(text)
+}
 
 // ask prints a prompt and returns the answer.
 func (c *console) ask(prompt string) (string, error) {
