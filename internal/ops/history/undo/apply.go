@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 
 	"paddock/internal/ops/znodes/subtree"
@@ -48,6 +49,10 @@ func (p *Plan) withRemedy(err error) error {
 	e, ok := errors.AsType[*zk.Error](err)
 	if !ok {
 		return err
+	}
+	expiring := func(w *subtree.Write) bool { return w.Owner != 0 && (w.Path == e.Path || w.Path == path.Dir(e.Path)) }
+	if e.Code == zk.ErrNoNode && slices.ContainsFunc(p.Writes, expiring) {
+		return fmt.Errorf("%w (the server removes a container or TTL znode while it has no children)", err)
 	}
 	switch e.Code {
 	case zk.ErrNodeExists, zk.ErrNoNode, zk.ErrBadVersion, zk.ErrNotEmpty:

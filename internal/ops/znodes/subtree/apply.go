@@ -120,6 +120,9 @@ func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
 	var ops []zk.Op
 	changes := 0
 	for _, p := range batch {
+		if p.w.swept {
+			continue
+		}
 		if writes, ops = append(writes, p.w), p.appendOps(ops); p.first && (p.w.newData || !p.w.newACL) {
 			changes++
 		}
@@ -132,8 +135,28 @@ func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
 		s.confirm(changes)
 	} else if s.Retry != nil && s.Retry(err) {
 		return s.sendBatch(ctx, batch)
+	} else if w := sweptWrite(batch, err); w != nil {
+		w.swept = true
+		return s.sendBatch(ctx, batch)
 	}
 	return err
+}
+
+// sweptWrite returns the container or TTL znode that err reports missing, if the plan adds no children to it.
+// The server would also have removed it after the plan.
+func sweptWrite(batch []piece, err error) *Write {
+	e, ok := errors.AsType[*zk.Error](err)
+	if !ok || e.Code != zk.ErrNoNode {
+		return nil
+	}
+	for _, p := range batch {
+		w := p.w
+		failed := e.Path == w.Path || e.Path == Join(w.Path, ScratchName)
+		if failed && w.Owner != 0 && w.children == 0 && !p.create && !w.swept {
+			return w
+		}
+	}
+	return nil
 }
 
 // check looks for the changes that a version does not show: a znode that was created again, and
@@ -166,7 +189,7 @@ func (s *sender) check(ctx context.Context, writes []*Write) error {
 
 // commit sends one transaction. An interrupt waits for its outcome; the end of the session bounds the wait.
 func (s *sender) commit(ctx context.Context, ops ...zk.Op) (err error) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || len(ops) == 0 {
 		return ctx.Err()
 	}
 	if ctx = context.WithoutCancel(ctx); len(ops) == 1 { // the largest znode does not fit into a multi
@@ -214,7 +237,7 @@ func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
 		for try := 1; try < aclTries && errors.Is(err, zk.ErrConnectionLoss); try++ {
 			err = s.setACL(ctx, w, list, version, true)
 		}
-		if err != nil && !(w.mayVanish && errors.Is(err, zk.ErrNoNode)) {
+		if err != nil && !((w.mayVanish || w.Owner != 0) && errors.Is(err, zk.ErrNoNode)) {
 			return err
 		}
 		s.confirm(changes)
