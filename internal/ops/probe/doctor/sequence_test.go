@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -28,4 +29,19 @@ func TestSequenceCounterNearOverflow(t *testing.T) {
 		t.Fatalf("want one note: %+v", e.report.Findings)
 	}
 	has(t, e.report.Findings[0].Problem, "counter of /locks is at 2000000000")
+}
+
+func TestOverflowedSequenceCounterIsAnError(t *testing.T) {
+	tr := tree.New()
+	defer tr.Close()
+	w := tr.Write(nil)
+	create := &proto.CreateTxn{Path: "/n", ACL: zk.OpenACL, ParentCversion: math.MaxInt32}
+	w.ApplyOp(&proto.Txn{Zxid: 1}, proto.SubTxn{Type: proto.OpCreate, Body: create})
+	e := exam{machine: machine{now: time.Now}}
+	e.checkZnodes(&server{}, w.View())
+	w.Close()
+	if len(e.report.Findings) != 1 || e.report.Healthy() {
+		t.Fatalf("want one error: %+v", e.report.Findings)
+	}
+	has(t, e.report.Findings[0].Problem, "counter of / has overflowed")
 }

@@ -91,7 +91,10 @@ func (e *exam) checkZnodes(s *server, v tree.View) {
 		children.add(r, v.ChildrenBytes(r))
 		stat := v.Persisted(r)
 		changed.add(r, stat.Mtime)
-		if near(int64(stat.Cversion), math.MaxInt32) {
+		if stat.Cversion == math.MaxInt32 {
+			e.find(failure, "sequence", s, "the sequence counter of %s has overflowed", cmp.Or(v.Path(r), "/")).
+				advise("Sequential creates below it fail. Move the application to a new parent znode.")
+		} else if near(int64(stat.Cversion), math.MaxInt32) {
 			e.find(note, "sequence", s, "the sequence counter of %s is at %d, and overflows at %d", v.Path(r), stat.Cversion, math.MaxInt32).
 				advise("Sequential creates below it will then fail, which breaks locks and queues. Move the application to a new parent znode.")
 		}
