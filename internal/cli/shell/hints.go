@@ -180,6 +180,8 @@ func asWord(path string) string {
 	switch {
 	case !strings.Contains(path, " "):
 		return path
+	case strings.Contains(path, "'") && strings.Contains(path, `"`): // the prompt has no way to quote it
+		return "PATH"
 	case strings.Contains(path, "'"):
 		return `"` + path + `"`
 	}

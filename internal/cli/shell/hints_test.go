@@ -118,3 +118,11 @@ func TestPasswordInACL(t *testing.T) {
 		}
 	})
 }
+
+func TestHintsQuotePathsAsThePromptReadsThem(t *testing.T) {
+	for path, want := range map[string]string{`/a b`: `/a b`, `/a' b`: `/a' b`, `/a" b`: `/a" b`, `/a" b'`: "PATH"} {
+		if got := splitLine(asWord(path)); len(got) != 1 || got[0] != want {
+			t.Errorf("%s becomes %q, want %q", path, got, want)
+		}
+	}
+}

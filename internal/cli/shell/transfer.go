@@ -116,7 +116,7 @@ func (s *shell) store(ctx context.Context, a *arguments, d *subtree.Dump, target
 func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 	defer plan.Close()
 	for _, lost := range plan.Lost {
-		s.warn("warning: %v", withRemedy(lost))
+		s.warn("warning: %v The copy continues without that counter, so its sequence numbers will repeat.", withRemedy(lost))
 	}
 	if text := plan.Cost().Warning(); text != "" {
 		s.warn("warning: %s", text)

@@ -143,3 +143,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestZkuiLineIsBounded(t *testing.T) {
+	usual := maxZkuiLine
+	maxZkuiLine = 10_000
+	defer func() { maxZkuiLine = usual }()
+	_, err := Parse(t.Context(), strings.NewReader("/a=b="+strings.Repeat("x", 20_000)))
+	if err == nil || !strings.Contains(err.Error(), "longer than 10000 bytes") {
+		t.Errorf("got %v", err)
+	}
+}

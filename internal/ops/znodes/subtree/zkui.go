@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"path"
 	"slices"
 	"strings"
@@ -72,10 +71,13 @@ func (z *Znode) fitsZkui() error {
 // maxBlankWarnings is how many lines with blanks get a warning of their own.
 const maxBlankWarnings = 10
 
+// maxZkuiLine keeps a large file of another kind from exhausting memory. Only tests change it.
+var maxZkuiLine = 256 << 20
+
 func (d *Dump) parseZkui(r io.Reader) error {
 	d.Root = "/"
 	lines, blanks := bufio.NewScanner(r), 0
-	lines.Buffer(nil, math.MaxInt)
+	lines.Buffer(nil, maxZkuiLine)
 	lines.Split(scanLines)
 	for n := 1; lines.Scan(); n++ {
 		line := lines.Text()
@@ -97,6 +99,9 @@ func (d *Dump) parseZkui(r io.Reader) error {
 	}
 	if blanks > maxBlankWarnings {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%d more lines have such blanks", blanks-maxBlankWarnings))
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return fmt.Errorf("a line is longer than %d bytes", maxZkuiLine)
 	}
 	return lines.Err()
 }
