@@ -275,6 +275,18 @@ func TestTools(t *testing.T) {
 	}
 }
 
+func TestAgedData(t *testing.T) {
+	s, err := newSystem(t.Context(), "paddock", t.TempDir())
+	must(t, err)
+	metrics, err := measureAged(s, 1)
+	must(t, err)
+	for _, m := range metrics {
+		if m.value <= 0 {
+			t.Errorf("%s: %v", m.name, m.value)
+		}
+	}
+}
+
 func TestConsole(t *testing.T) {
 	must(t, consoleMain([]string{"-znodes", "2000", "-streams", "10", "-d", "200ms", "paddock"}))
 }

@@ -23,16 +23,18 @@ type peak struct {
 	mib  float64
 }
 
-// toolsMain measures the memory of paddock's data tools, beside a server with znodes of 100 bytes.
+// toolsMain measures the memory of paddock's data tools, beside a server with znodes of 100 bytes,
+// and the costs of History and undo on aged data.
 func toolsMain(args []string) error {
 	fs := flag.NewFlagSet("tools", flag.ExitOnError)
 	list := fs.String("znodes", "100000,1000000", "the sizes of the tree, `N,...`")
+	logs := fs.Int("logs", 10, "the aged data set has `N` logs, and then ten times as many")
 	fs.Parse(args)
 	var sizes []int
 	for item := range strings.SplitSeq(*list, ",") {
 		n, err := strconv.Atoi(item)
-		if err != nil || n < 1 || fs.NArg() > 0 {
-			return errors.New("tools takes only -znodes, with positive numbers")
+		if err != nil || n < 1 || *logs < 1 || fs.NArg() > 0 {
+			return errors.New("tools takes only -znodes and -logs, with positive numbers")
 		}
 		sizes = append(sizes, n)
 	}
@@ -46,7 +48,7 @@ func toolsMain(args []string) error {
 			columns = append(columns, peaks)
 		}
 		writePeaks(os.Stdout, sizes, columns)
-		return nil
+		return writeAged(os.Stdout, systems[0], *logs)
 	})
 }
 
