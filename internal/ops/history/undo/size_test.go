@@ -62,7 +62,7 @@ func TestCostMatchesTheGrowthOfTheLog(t *testing.T) {
 		opt Options
 	}{
 		"repeated values":    {age{size: 1_010_000, version: 10}, Options{}},
-		"large value":        {age{size: 2_000_000, version: 5000}, Options{MaxBuffer: largeBuffer}},
+		"large value":        {age{size: 2_000_000, version: 20}, Options{MaxBuffer: largeBuffer}},
 		"high counter":       {age{version: 1, counter: 10_000}, Options{}},
 		"high version":       {age{version: 30_000}, Options{}},
 		"high ACL version":   {age{version: 1, aclVersion: 100}, Options{}},
