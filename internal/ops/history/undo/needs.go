@@ -3,7 +3,6 @@
 package undo
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +19,9 @@ const highCost = 10_000
 // schedule divides the writes into transactions. If it refuses the plan, the error lists all
 // that the plan needs, so that the user does not discover the flags one run at a time.
 func (p *Plan) schedule(ctx context.Context) error {
-	p.MaxRequest = cmp.Or(p.opt.MaxRequest, p.requestSize(p.opt.MaxBuffer))
+	if p.MaxRequest == 0 {
+		p.MaxRequest = p.requestSize(p.opt.MaxBuffer)
+	}
 	if p.opt.Preview {
 		p.noteCost()
 		p.noteForbidden(ctx)
