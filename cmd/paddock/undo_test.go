@@ -37,6 +37,52 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1, "paddock: stopped after 0 of 2 *whom the ACL allows*")
 }
 
+func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
+	t.Parallel()
+	settings := map[string]string{"jute.maxbuffer": "4194304"}
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: paddock("server").Args, Settings: settings})
+	e.Start()
+	s := e.Servers[e.Leader()%3]
+	c := servertest.Connect(t, s.Addr())
+	ops := slices.Concat([]zk.Op{zk.CreateOp("/a", nil, zk.OpenACL, 0)},
+		slices.Repeat([]zk.Op{zk.SetOp("/a", nil, zk.AnyVersion)}, 1000),
+		[]zk.Op{zk.SetOp("/a", make([]byte, 2_000_000), zk.AnyVersion)})
+	_, err := c.Multi(t.Context(), ops...)
+	must(t, err)
+	for _, command := range []string{"undo /a --since 1h", "restore --path /a --at " + c.LastZxid().String()} {
+		must(t, c.Delete(t.Context(), "/a", 1001))
+		servertest.Await(t, "the deletion in the log", func() bool {
+			return paddock("get", "/a", "--stat", "--from", s.ConfigFile()).Run() != nil
+		})
+		command += " --server " + s.Addr()
+		wantPast(t, s.ConfigFile(), command+" -n --max-request 1000000", 1, "*2.0 GB*--max-request 4194240, or --no-versions")
+		if t.Failed() { // a real run might write gigabytes
+			return
+		}
+		wantPast(t, s.ConfigFile(), command, 0, "1 created, * in 1 transaction")
+	}
+}
+
+func TestValuesCannotControlATerminal(t *testing.T) {
+	t.Parallel()
+	const value, escaped = "a\x1b[2J\u009b", `a\x1b[2J\u009b`
+	s := startServer(t, paddock("server"))
+	_, err := servertest.Connect(t, s.Addr()).Create(t.Context(), "/a", []byte(value), zk.OpenACL, 0)
+	must(t, err)
+	for _, args := range [][]string{
+		{"get", "/a", "--from", s.DataDir},
+		{"get", "/a", "--raw", "--from", s.DataDir},
+		{"toolkit", "txnlog", s.DataDir + "/version-2/log.1"},
+	} {
+		if out := outputOnTerminal(t, paddock(args...)); !strings.Contains(out, escaped) || strings.Contains(out, value) {
+			t.Errorf("%q on a terminal: %q", args, out)
+		}
+		if out, err := paddock(args...).Output(); err != nil || !strings.Contains(string(out), value) {
+			t.Errorf("%q in a pipe: %q, %v", args, out, err)
+		}
+	}
+}
+
 func TestSubtreeFromABackupOverTLS(t *testing.T) {
 	t.Parallel()
 	old, dir := startServer(t, paddock("server")), t.TempDir()
