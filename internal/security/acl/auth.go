@@ -3,6 +3,8 @@
 package acl
 
 import (
+	"crypto"
+	"encoding/base64"
 	"slices"
 	"strings"
 
@@ -107,13 +109,25 @@ func (a *Authority) PublicNames(ids []ID) (names []proto.ClientInfo) {
 			if room--; room < 0 {
 				continue
 			}
-			if a.noHash != nil || ids[i].ID == a.digestID([]byte(name.User)) {
+			if a.mayBeSecret(ids[i].ID) {
 				name.User = ""
 			}
 		}
 		names = append(names, name)
 	}
 	return names
+}
+
+// mayBeSecret reports whether the user of a digest id may be the whole credential. The id may come from a member
+// with another algorithm, and several algorithms have the same size.
+func (a *Authority) mayBeSecret(id string) bool {
+	user, hash, _ := strings.Cut(id, ":")
+	if a.noHash != nil || len(hash) != base64.StdEncoding.EncodedLen(a.hash.Size()) {
+		return true
+	}
+	return slices.ContainsFunc(digestAlgs, func(alg crypto.Hash) bool {
+		return alg.Size() == a.hash.Size() && hash == inBase64(alg, []byte(plainUTF8(user)))
+	})
 }
 
 // digestID turns "user:password" into "user:base64(hash(user:password))".

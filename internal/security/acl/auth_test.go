@@ -147,6 +147,21 @@ func TestWhoAmI(t *testing.T) {
 	}
 }
 
+func TestPublicNamesHideASecretOfAnyAlgorithm(t *testing.T) {
+	with := func(alg string) *Authority { return full(t, func(o *Options) { o.DigestAlg = alg }) }
+	for _, c := range []struct{ follower, leader, credential, want string }{
+		{"SHA-256", "SHA-256", "bob:secret", "bob"},
+		{"SHA-256", "SHA-256", "secret", ""},
+		{"SHA1", "SHA-256", "secret", ""},
+		{"SHA3-256", "SHA-256", "secret", ""},
+	} {
+		ids, _ := with(c.follower).Authenticate(Digest, []byte(c.credential), "", nil)
+		if got := with(c.leader).PublicNames(ids)[0].User; got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
 func FuzzDigestID(f *testing.F) {
 	for _, s := range []string{"bob:pw", "", ":", "\xff:\xf0\x9f\x98\x80", "u:\xed\xa0\xbd\xed\xb8\x80"} {
 		f.Add([]byte(s))
