@@ -43,8 +43,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       const servers = kind === 'paddock' ? await ensemble(words) : [await standalone('apache', words)];
       const address = servers.map((server) => server.address).join();
       await populate(address);
-      const clients = servers.slice(1).flatMap((server) => ['--clients', `${server.dir}/data`]);
-      const flags = kind === 'paddock' ? ['--path-prefix', '/zk', '--admin', servers.map((server) => server.admin).join(), ...clients] : [];
+      const flags = kind === 'paddock' ? ['--path-prefix', '/zk', '--admin', servers.map((server) => server.admin).join()] : [];
       ({ link } = await startConsole(await freePort(), '--server', address, '--from', servers[0]?.config ?? '', ...flags));
       site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });

@@ -22,7 +22,10 @@ func (l leadership) Propose(list []pipeline.Proposal) {
 	var entries []zab.Entry
 	for _, p := range list {
 		data := p.Txn.Append(nil)
-		e := zab.Entry{Zxid: p.Txn.Zxid, Data: data, Config: r.membershipOf(data)}
+		e := zab.Entry{Zxid: p.Txn.Zxid, Data: data, Config: r.membershipOf(data), Writer: p.Writer}
+		if e.Writer != "" {
+			r.writers[string(data)] = e.Writer
+		}
 		if e.Config != nil {
 			l.v.proposed = e.Config
 		}
@@ -228,6 +231,7 @@ func (v *service) outgoing(x zab.Sending) []zab.Packet {
 		if packets[i].Type == proto.PacketUpToDate {
 			packets = slices.Clone(packets)
 			packets[i].Data = v.proof()
+			v.pipe.LearnerJoined()
 		}
 		if k := packets[i]; v.s.renewsRespites() && k.Type == proto.PacketPing && k.Zxid < 0 {
 			packets = slices.Clone(packets)

@@ -112,6 +112,7 @@ func (r *run) prepare() {
 // earlierLife runs the same ensemble without faults, and stops it.
 func (r *run) earlierLife() *run {
 	b := &run{seed: r.seed, rng: rand.New(rand.NewSource(r.rng.Int63())), tears: r.tears, set: r.set, parsed: r.parsed, earlier: true}
+	b.writers = r.writers
 	b.tracer = tracer{hash: fnv.New64a(), out: r.tracer.out}
 	b.set.calm, b.set.faults = 3*r.set.tick, nil
 	if b.play(); b.failed != nil {

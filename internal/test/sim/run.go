@@ -55,6 +55,7 @@ type run struct {
 	shown        []*moment  // the histories that replies came from
 	acknowledged int        // writes
 	reports      []report
+	writers      map[string]string // the descriptions that leaders have proposed, by transaction
 
 	empty   snap         // what a new disk has
 	trees   []*tree.Tree // to be closed at the end
@@ -108,6 +109,7 @@ func (r *run) fail(format string, args ...any) {
 // Run simulates the ensemble of one seed.
 func Run(seed uint64, o Options) Result {
 	r := &run{seed: seed, rng: rand.New(rand.NewSource(int64(seed))), parsed: map[string]*quorum.Config{}}
+	r.writers = map[string]string{}
 	r.tracer = tracer{hash: fnv.New64a(), out: o.Trace}
 	r.set = r.newSetup()
 	if o.Aim != nil {

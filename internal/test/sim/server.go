@@ -356,7 +356,21 @@ func (s *server) commit(e zab.Entry) {
 		return
 	}
 	s.r.committed(s)
-	s.service.queue(task{commit: s.decided})
+	s.checkWriter(e)
+	s.service.queue(task{commit: s.decided, writer: e.Writer})
+}
+
+// checkWriter checks that a description stays with its transaction. A synchronisation may drop it.
+func (s *server) checkWriter(e zab.Entry) {
+	switch {
+	case e.Writer == "":
+	case e.Writer != s.r.writers[string(e.Data)]:
+		s.fail("commits %s with another transaction's writer, %q", short(e.Zxid), e.Writer)
+	case s.status.Role == proto.Following:
+		s.r.trace("writer-followed", s.id)
+	case s.status.Role == proto.Observing:
+		s.r.trace("writer-observed", s.id)
+	}
 }
 
 // forgetful reports whether this is an observer that logs nothing.

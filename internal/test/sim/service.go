@@ -65,6 +65,7 @@ const (
 // task is a decided transaction or a call of the pipeline.
 type task struct {
 	commit *moment
+	writer string
 	call   func()
 }
 
@@ -154,7 +155,7 @@ func (v *service) work(n int) {
 		if t.commit.txn.Type == proto.OpCreateSession { // its timeout starts again when it is applied
 			v.noteSign(t.commit.txn.Session)
 		}
-		batch = append(batch, pipeline.Entry{Zxid: t.commit.zxid, Data: t.commit.data})
+		batch = append(batch, pipeline.Entry{Zxid: t.commit.zxid, Data: t.commit.data, Writer: t.writer})
 		if i+1 == n || tasks[i+1].call != nil {
 			v.apply(batch, t.commit)
 			batch = nil

@@ -130,6 +130,7 @@ func TestRunsReachWhatTheyAreFor(t *testing.T) {
 		"REQUEST", "REVALIDATE", "relays", "stale-proposal", "late-write", "requests-held", "handshake-held", "timer-stalls",
 		"session-opened", "session-resumed", "session-moved", "session-closed", "told-expired", "ephemerals-expired",
 		"session-local", "session-upgraded", "session-read-only", "write-refused", "watch-fired",
+		"writer-followed", "writer-observed",
 		"did-checkNotExists", "did-createIfNotExists", "did-removeRecursive", "did-checkStat", "did-tryRemove", "did-multi"} {
 		want[what] = false
 	}
