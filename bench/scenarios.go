@@ -175,16 +175,38 @@ func fanOut(n int) scenario {
 
 // churn has 32 clients open and close sessions. The latency is that of opening one.
 var churn = scenario{"open+close a session 32×1", zooKeeper | echo, func(s *system, d time.Duration) ([]metric, error) {
+	return measureSessions(s, d, func(*conn) {})
+}}
+
+// writeOnce is like churn, but each session writes once, so each needs a line in the client logs.
+var writeOnce = scenario{"write once in a session 32×1", zooKeeper, func(s *system, d time.Duration) ([]metric, error) {
+	if err := prepare(s.addrs()[0], load.Spec{Workload: "createdelete", Dir: "/zkb/once"}); err != nil {
+		return nil, err
+	}
+	path, value := []byte("/zkb/once"), make([]byte, 100)
+	return measureSessions(s, d, func(c *conn) { c.out = c.out.set(c.track(opSetData, c.loop.now), path, value) })
+}}
+
+// measureSessions opens and closes sessions. use queues the requests of each. An operation is a whole session.
+func measureSessions(s *system, d time.Duration, use func(*conn)) ([]metric, error) {
 	l := newLoop()
 	defer l.close()
 	latency, closed, clients := meter.NewHistogram(), 0, 32
 	l.onSession = func(c *conn) {
 		latency.Add(l.now - c.dialed)
+		use(c)
 		c.closeSession()
 	}
-	l.onReply = func(c *conn, _ request, _ code, _ []byte) {
+	onClose := func(c *conn) {
 		closed++
 		c.dial()
+	}
+	l.onReply = func(c *conn, r request, err code, _ []byte) {
+		if r.op == opClose {
+			onClose(c)
+		} else if err != 0 {
+			c.fail(err)
+		}
 	}
 	pids := s.pids()
 	for i := range clients {
@@ -197,9 +219,9 @@ var churn = scenario{"open+close a session 32×1", zooKeeper | echo, func(s *sys
 	l.await(func() bool { return closed > clients }) // a stall may outlast a short window
 	r, err := sample.Stop().Result(closed, latency)
 	l.fail(err)
-	l.onReply = func(*conn, request, code, []byte) { clients-- }
+	onClose = func(*conn) { clients-- }
 	return loadMetrics(r, false), l.await(func() bool { return clients == 0 })
-}}
+}
 
 // idleSessions measures n sessions that send a ping every three seconds.
 func idleSessions(n int) scenario {

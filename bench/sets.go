@@ -123,6 +123,7 @@ var sets = map[string][]phase{
 	},
 	"ensemble": {
 		{3, 3, ensembleLoads},
+		{3, 3, rehearsed(writeOnce)},
 		{3, 3, []scenario{failover(10_000), failover(200_000)}},
 	},
 	"tls": {
