@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/duration"
 )
@@ -18,6 +20,7 @@ import (
 func readinessCommand() *cobra.Command {
 	var ask askFlags
 	var wait time.Duration
+	var ensemble bool
 	notReady := func(s words.Status) bool { return s.State != words.Ready }
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
@@ -28,15 +31,25 @@ no session or whitelist entry. In a split brain, including one between an ensemb
 and its recovered successor, both leaders are reported as not ready.
 On a terminal, long reasons wrap, and details and advice follow the table.
 
+With --ensemble, it finds and checks all members. Use this before you restart a
+server. It asks conf, or else opens a session to read /zookeeper/config. If it
+cannot infer a member's client address, as behind NAT, pass that address too.
+A leader with leaderServes=no counts as ready, and a member with a different list
+of voters does not. On a terminal, the last line says how many voters can fail.
+
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
 usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
-		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181`,
+		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181
+  paddock status --ensemble --wait 1m zk1:2181`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			addrs, err := ask.open(cmd.Context(), args)
 			if err != nil {
 				return &exitError{2, err}
 			}
 			deadline := time.Now().Add(wait)
+			if ensemble {
+				return ensembleStatus(cmd, &ask, addrs, deadline)
+			}
 			all := ask.Status(cmd.Context(), addrs)
 			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), 100*time.Millisecond) {
 				all = ask.Status(context.WithoutCancel(cmd.Context()), addrs) // Ctrl-C must not make servers look down
@@ -51,5 +64,27 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 	}
 	ask.define(cmd, 3*time.Second)
 	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until all servers are ready, for up to this `TIME`, such as 1m")
+	cmd.Flags().BoolVar(&ensemble, "ensemble", false, "find and check all members of the servers' ensemble")
 	return cmd
+}
+
+// ensembleRetry is longer than the pause of plain status, because each attempt may open sessions.
+const ensembleRetry = 500 * time.Millisecond
+
+func ensembleStatus(cmd *cobra.Command, ask *askFlags, addrs []string, deadline time.Time) error {
+	ctx := context.WithoutCancel(cmd.Context()) // Ctrl-C must not make servers look down
+	h := members.Check(ctx, ask.Client, addrs)
+	for !h.Ready() && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), ensembleRetry) {
+		h = members.Check(ctx, ask.Client, addrs)
+	}
+	err := output.EnsembleStatus(cmd.OutOrStdout(), h, ask.json)
+	switch {
+	case err != nil || h.Err != nil:
+		return cmp.Or(err, h.Err)
+	case !h.Ready():
+		return errors.New("") // the lines say why
+	case h.Config == nil:
+		printWarning(addrs[0] + " is a standalone server, not a member of an ensemble")
+	}
+	return nil
 }

@@ -57,6 +57,29 @@ func TestStatusOfServers(t *testing.T) {
 	}
 }
 
+func TestStatusOfAnEnsemble(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: steady(map[string]string{"4lw.commands.whitelist": "srvr"})})
+	want := func(code int, pattern string, args ...string) {
+		t.Helper()
+		cmd := paddock(append([]string{"status", "--ensemble", "--timeout=40s"}, args...)...)
+		out, _ := cmd.CombinedOutput()
+		if got := cmd.ProcessState.ExitCode(); got != code || !regexp.MustCompile("^"+pattern+"$").Match(out) {
+			t.Errorf("%s: status %d and %q, want %d and %q", args, got, out, code, pattern)
+		}
+	}
+	want(1, `.* down .*\npaddock: cannot list the members: pass .*\n`, "--wait=300ms", e.Addr(1))
+	e.Start()
+	want(0, `(\S+ +ready .*\n){3}`, "--wait=2m", e.Addr())
+	want(1, `\S+ +ready .*\n(server.\d +unknown .* pass it as an argument\n){2}`, e.Addr(1)) // they share a host
+	e.Stop(2)
+	e.Leader()
+	want(1, `{"id":1,.*\n{"id":2,"address":"`+e.Addr(2)+`","state":"down",.*\n{"id":3,.*\n`, "--json", e.Addr())
+
+	single := servertest.Start(t, servertest.Options{}).Addr()
+	want(0, `\S+ +ready +standalone +0x0\npaddock: warning: .* is a standalone server.*\n`, single)
+}
+
 // Health checks search both outputs for a mode, so the reason must not name one.
 func TestServerStatusGivesTheReasonOnStandardError(t *testing.T) {
 	t.Parallel()

@@ -55,3 +55,21 @@ func TestStatusOfAnOutageFitsATerminal(t *testing.T) {
 		t.Errorf("want JSON:\n%s", out)
 	}
 }
+
+func TestStatusOfAnEnsembleEndsWithASummary(t *testing.T) {
+	t.Parallel()
+	e := servertest.NewEnsemble(t, "pppo", servertest.Options{Settings: steady(map[string]string{"4lw.commands.whitelist": "*"})})
+	e.Start()
+	for id, summary := range []string{
+		"3 of 3 voters are ready; the ensemble can lose 1",
+		"2 of 3 voters are ready; the ensemble cannot lose any",
+		"0 of 3 voters are ready; that is not a quorum",
+	} {
+		if id > 0 {
+			e.Stop(id)
+		}
+		servertest.Await(t, summary, func() bool {
+			return strings.HasSuffix(screenOf(t, "status", "--ensemble", e.Addr()), "\n\n"+summary+"\n")
+		})
+	}
+}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package members finds the members of an ensemble from some of their client addresses, and the
-// member that serves each session. It asks with four-letter words, which need no identity.
+// Package members finds the members of an ensemble from some of their client addresses, their health, and the
+// member that serves each session. It asks with four-letter words, which need no identity. Only Check may open a session.
 package members
 
 import (
@@ -10,7 +10,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/probe/words"
@@ -36,40 +35,116 @@ func (l List) Addrs() (addrs []string) {
 	return addrs
 }
 
-// Find returns the servers at addrs and the other members that they list. The note says what to
-// switch on, if they do not tell.
-func Find(ctx context.Context, c words.Client, addrs []string) (list List, note string) {
-	answers, errs := make([]string, len(addrs)), make([]error, len(addrs))
-	words.InParallel(len(addrs), func(i int) { answers[i], errs[i] = c.Ask(ctx, addrs[i], "conf") })
-	var newest *quorum.Config
-	var teller string // the server that has listed it
-	for i, addr := range addrs {
-		m := Member{Addr: addr}
-		settings, text, _ := strings.Cut(answers[i], "membership: \n")
-		if config, err := quorum.Parse(text); text != "" && err == nil {
-			m.ID = words.Pairs(settings, "\n", "=")["serverId"]
-			if newest == nil || config.Version > newest.Version {
-				newest, teller = config, addr
-			}
-		}
-		if !slices.ContainsFunc(list, func(o Member) bool { return o.Addr == addr || m.ID != "" && o.ID == m.ID }) {
-			list = append(list, m)
+// Find returns the servers at addrs and the other members that they list. last is its previous result, or nil;
+// it identifies the servers that have stopped since. The note says what to enable, if the servers list no members.
+func Find(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
+	s := search{Client: c, last: last}
+	s.run(ctx, addrs)
+	serves := func(addr string) bool { return s.reports[addr].serving }
+	refuses := func(addr string) bool { return words.Refused(s.reports[addr].confErr) }
+	switch {
+	case s.config != nil:
+	case !slices.ContainsFunc(addrs, serves) && slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" }):
+		return last, ""
+	case slices.ContainsFunc(addrs, refuses):
+		note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
+	}
+	return s.list, note
+}
+
+// A search finds the members once.
+type search struct {
+	words.Client
+	last       List
+	useSession bool // read /zookeeper/config if conf is not enabled
+
+	// run sets these.
+	reports map[string]report // by address
+	config  *quorum.Config    // the newest membership; nil if no given server has reported one
+	teller  string            // the server that has reported config
+	list    List
+}
+
+func (s *search) run(ctx context.Context, addrs []string) {
+	s.reports = map[string]report{}
+	s.askAll(ctx, addrs)
+	for _, addr := range addrs {
+		if c := s.reports[addr].config; c != nil && (s.config == nil || c.Version > s.config.Version) {
+			s.config, s.teller = c, addr
 		}
 	}
-	if newest == nil {
-		if slices.ContainsFunc(errs, words.Refused) {
-			note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
+	for _, addr := range addrs {
+		m := Member{ID: s.idAt(addr), Addr: addr}
+		if !slices.ContainsFunc(s.list, func(o Member) bool { return o.Addr == addr || m.ID != "" && o.ID == m.ID }) {
+			s.list = append(s.list, m)
 		}
-		return list, note
 	}
-	for _, line := range newest.Members {
-		addr := ClientAddr(newest, line, c.TLS != nil, teller, sameHost)
-		if elsewhere(addr, teller) {
+	if s.config == nil {
+		return
+	}
+	given := len(s.list)
+	for _, line := range s.config.Members {
+		addr := ClientAddr(s.config, line, s.TLS != nil, s.teller, sameHost)
+		if elsewhere(addr, s.teller) {
 			addr = ""
 		}
-		list = list.with(line, addr)
+		s.list = s.list.with(line, addr)
 	}
-	return list, ""
+	s.verifyInferred(ctx, given)
+	s.countOnce(given)
+}
+
+// idAt returns the id of the server at a given address, or "".
+func (s *search) idAt(addr string) string {
+	r := s.reports[addr]
+	i := slices.IndexFunc(s.last, func(m Member) bool { return m.Addr == addr })
+	switch {
+	case s.config == nil:
+		return ""
+	case r.id != "" || r.serving || i < 0:
+		return r.id
+	}
+	for _, other := range s.reports {
+		if other.id == s.last[i].ID { // that member has moved
+			return ""
+		}
+	}
+	return s.last[i].ID
+}
+
+// verifyInferred removes each address after the given ones that leads to another server. Behind NAT,
+// a line may have a client port that another member has published.
+func (s *search) verifyInferred(ctx context.Context, given int) {
+	s.askAll(ctx, s.list[given:].Addrs())
+	for i := given; i < len(s.list); i++ {
+		m := &s.list[i]
+		r := s.reports[m.Addr]
+		isTaken := slices.ContainsFunc(s.list[:i], func(o Member) bool { return o.Addr == m.Addr })
+		if isTaken || r.standalone || r.id != "" && r.id != m.ID {
+			m.Addr = ""
+		}
+	}
+}
+
+// countOnce removes the second entry of each stopped server. Such a server cannot report its id, and may have been
+// given by another name than its line has. DNS cannot match the two behind NAT, or after a pod is deleted.
+func (s *search) countOnce(given int) {
+	isStopped := func(m Member) bool { return !s.reports[m.Addr].serving }
+	isUnidentified := func(m Member) bool { return m.ID == "" && isStopped(m) }
+	isUnconfirmed := func(m Member) bool { return s.reports[m.Addr].id == "" && isStopped(m) }
+	named, inferred := s.list[:given], s.list[given:]
+	otherNamed := slices.DeleteFunc(slices.Clone(named), isUnidentified)
+	otherInferred := slices.DeleteFunc(slices.Clone(inferred), isUnconfirmed)
+	unidentified, unconfirmed := len(named)-len(otherNamed), len(inferred)-len(otherInferred)
+	if unidentified == 1 && unconfirmed == 1 {
+		m, line := &named[slices.IndexFunc(named, isUnidentified)], inferred[slices.IndexFunc(inferred, isUnconfirmed)]
+		m.ID, m.Host = line.ID, line.Host
+	}
+	if unidentified >= unconfirmed {
+		s.list = slices.Concat(named, otherInferred)
+	} else {
+		s.list = slices.Concat(otherNamed, inferred)
+	}
 }
 
 // with adds the member of a line, or completes its entry. A server that is down has not told its id.

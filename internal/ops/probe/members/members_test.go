@@ -4,6 +4,7 @@ package members
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,32 @@ func client(answer func(addr, word string) string) words.Client {
 	return words.Client{Timeout: time.Minute, Dial: wordstest.Dial(answer)}
 }
 
+const notServing = "This ZooKeeper instance is not currently serving requests\n"
+
+// confOf returns a response to conf. Spaces separate the lines, whose ids count from 1.
+func confOf(id int, lines string) string {
+	conf := fmt.Sprintf("serverId=%d\n", id)
+	if lines != "" {
+		conf += "membership: \n"
+	}
+	for i, line := range strings.Fields(lines) {
+		conf += fmt.Sprintf("server.%d=%s\n", i+1, line)
+	}
+	return conf
+}
+
+// onlyA plays server 1 at the hosts that begin with a. The other servers are not serving.
+func onlyA(lines string) words.Client {
+	return client(func(addr, _ string) string {
+		if addr[0] == 'a' {
+			return confOf(1, lines)
+		}
+		return notServing
+	})
+}
+
 func TestFind(t *testing.T) {
+	const three = "a:7:8 b.example:7:8 c.example:7:8"
 	for name, tt := range map[string]struct{ named, lines, want string }{
 		"stated addresses":   {"a:1", "a:7:8;1 b:7:8;0.0.0.0:2 c:7:8;d:3", "[{1 a a:1} {2 b b:2} {3 c d:3}]"},
 		"the same port":      {"a:1", "a:7:8 b:7:8", "[{1 a a:1} {2 b b:1}]"},
@@ -25,22 +51,26 @@ func TestFind(t *testing.T) {
 		"two names":          {"a:1 alias:1", "a:7:8 b:7:8", "[{1 a a:1} {2 b b:1}]"},
 		"another's loopback": {"a:1", "127.0.0.1:7:8;1 127.0.0.1:9:10;2", "[{1 127.0.0.1 a:1} {2 127.0.0.1 }]"},
 		"a single server":    {"a:1", "", "[{  a:1}]"},
+
+		"a short name is down":     {"a:1 b:1", "a:7:8 b.example:7:8", "[{1 a a:1} {2 b.example b:1}]"},
+		"two short names are down": {"a:1 b:1 c:1", three, "[{1 a a:1} {  b:1} {  c:1}]"},
+		"one of two is named":      {"a:1 b:1", three, "[{1 a a:1} {2 b.example b.example:1} {3 c.example c.example:1}]"},
+		"another's published port": {"a:1", "0.0.0.0:7:8;1 alias:9:10;1", "[{1 0.0.0.0 a:1} {2 alias }]"},
+		"one port for two":         {"a:1", "0.0.0.0:7:8;1 b:7:8;1 b:9:10;1", "[{1 0.0.0.0 a:1} {2 b b:1} {3 b }]"},
 	} {
-		conf := "serverId=1\n"
-		if tt.lines != "" {
-			conf += "membership: \n"
-		}
-		for i, line := range strings.Fields(tt.lines) {
-			conf += fmt.Sprintf("server.%d=%s\n", i+1, line)
-		}
-		c := client(func(addr, _ string) string {
-			if addr[0] == 'a' {
-				return conf
-			}
-			return "This ZooKeeper instance is not currently serving requests\n"
-		})
-		if list, note := Find(t.Context(), c, strings.Fields(tt.named)); fmt.Sprint(list) != tt.want || note != "" {
+		list, note := Find(t.Context(), onlyA(tt.lines), strings.Fields(tt.named), nil)
+		if fmt.Sprint(list) != tt.want || note != "" {
 			t.Errorf("%s: %v, %q, want %s", name, list, note, tt.want)
+		}
+	}
+}
+
+func TestFindRemembersStoppedServers(t *testing.T) {
+	last := List{{"1", "a", "a:1"}, {"2", "b.example", "b:1"}, {"3", "c.example", "c:1"}}
+	for _, named := range []string{"a:1 b:1 c:1", "b:1"} {
+		list, _ := Find(t.Context(), onlyA("a:7:8 b.example:7:8 c.example:7:8"), strings.Fields(named), last)
+		if !slices.Equal(list, last) {
+			t.Errorf("%s: %v", named, list)
 		}
 	}
 }

@@ -58,19 +58,9 @@ func TestZnode(t *testing.T) {
 		s.Create("/a", "", "/a/b", "")
 		z := s.Set("/a", zipped(`{"k":1}`))
 		s.Get("/api/v1/znode?path=/a").Want(http.StatusOK, `"format":"json","charset":"utf-8","packing":"gzip"`, `{"kind":"number","text":"1"}`,
-			"by transaction "+z+", to version 1", "1, after 1 change,", `"acl":[{"id":"anyone","perms":"cdrwa","scheme":"world"}]`)
+			"by transaction "+z+", to version 1", `{"name":"Children","text":"1"}`, `"acl":[{"id":"anyone","perms":"cdrwa","scheme":"world"}]`)
 		s.Get("/api/v1/znode?path=/a&packing=none").Want(http.StatusOK, `"text":"1f 8b 08`)
 		s.Get("/api/v1/znode?path=/a&charset=big5").Want(http.StatusBadRequest, "utf-8, gbk")
-	})
-}
-
-func TestRootShowsOnlyTheNumberOfChildren(t *testing.T) {
-	testnet.Bubble(t, func(t *testing.T) {
-		s := consoletest.NewSite(t, false)
-		s.Create("/a", "", "/b", "", "/c", "", "/a/child", "")
-		s.Get("/api/v1/znode?path=/").Want(http.StatusOK, `{"name":"Children","text":"4"}`)
-		chrooted := consoletest.For(t, s.Servers+"/a", "")
-		chrooted.Get("/api/v1/znode?path=/").Want(http.StatusOK, "1, after 1 change,")
 	})
 }
 

@@ -62,9 +62,8 @@ func showZnode(r request, at string) error {
 	if indent {
 		show = v.ShowIndented
 	}
-	isRoot := at == "/" && r.client.Chroot() == ""
 	return r.JSON(shownZnode{at, value.Label(path.Base(at)), z.Stat.EphemeralOwner != 0, znode.StatOf(z.Stat),
-		factsOf(z.Stat, isRoot), znode.ACLOf(z.ACL), show(), when})
+		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when})
 }
 
 func (r request) pastZnode(at string) (*past.Znode, *point, error) {
@@ -83,7 +82,7 @@ type fact struct {
 	Text string `json:"text"`
 }
 
-func factsOf(s zk.Stat, isRoot bool) []fact {
+func factsOf(s zk.Stat) []fact {
 	lifetime := fact{Name: "Kind", Text: "not ephemeral"} // a Stat does not tell a container or a TTL
 	if s.EphemeralOwner != 0 {
 		lifetime.Text = "ephemeral: it ends with session " + proto.SessionID(s.EphemeralOwner).String()
@@ -99,9 +98,6 @@ func factsOf(s zk.Stat, isRoot bool) []fact {
 	children := fact{Name: "Children", Text: "none"}
 	if s.NumChildren > 0 {
 		children.Text = fmt.Sprint(s.NumChildren)
-	}
-	if s.Cversion > 0 && !isRoot { // the root's cversion starts at -1, so it is not the number of changes
-		children.Text += fmt.Sprintf(", after %s, last by transaction %s", count(int(s.Cversion), "change"), s.Pzxid)
 	}
 	rights := fact{Name: "ACL", Text: "as created"}
 	if s.Aversion > 0 {
@@ -151,7 +147,7 @@ func (r request) seats() (seats map[string]members.Seat, notes []string, err err
 	if err != nil {
 		return nil, nil, err
 	}
-	all, _ := members.Find(r.Context(), r.Ensemble.Words(), addrs)
+	all, _ := members.Find(r.Context(), r.Ensemble.Words(), addrs, nil)
 	seats, notes = all.Sessions(r.Context(), r.Ensemble.Words())
 	return seats, notes, nil
 }

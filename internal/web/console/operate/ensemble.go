@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/probe/doctor"
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/web/console/api"
@@ -50,7 +51,7 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
 	var refusing []string
 	for _, m := range r.List {
-		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the server list has no client address: name it in --server"})
+		own := top.NoVitals(words.Status{State: members.Unknown, Reason: "its client address is unknown: add it to --server"})
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}

@@ -71,6 +71,29 @@ func TestEnsemble(t *testing.T) {
 	})
 }
 
+func TestMembersOutlastTheGivenServer(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := startEnsemble(t)
+		e.Leader()
+		c := consoletest.For(t, e.Addr(1), "")
+		members(c)
+		for _, step := range []struct {
+			stop int
+			want string
+		}{{1, "[1:down 2:ready 3:ready]"}, {2, "[1:down 2:down 3:not-ready]"}} {
+			e.Stop(step.stop)
+			time.Sleep(time.Minute) // longer than the console keeps the list
+			var got []string
+			for _, m := range members(c) {
+				got = append(got, m.ID+":"+m.State)
+			}
+			if fmt.Sprint(got) != step.want {
+				t.Errorf("without server %d: %v", step.stop, got)
+			}
+		}
+	})
+}
+
 func TestFiguresSayWhatToSwitchOn(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		e := servertest.NewEnsemble(t, "pp", options(keys{"4lw.commands.whitelist": "srvr"}))

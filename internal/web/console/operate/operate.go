@@ -75,11 +75,15 @@ type roster struct {
 
 func (s *state) members(ctx context.Context) (roster, error) {
 	return s.roster.get(ctx, freshMembers, func(ctx context.Context) (r roster, err error) {
+		last := s.roster.value // get holds its mutex
 		addrs, err := s.Addrs(ctx)
+		if err != nil && last.List != nil { // an outage can remove the SRV records
+			return last, nil
+		}
 		if err != nil {
 			return r, unavailable(err)
 		}
-		r.List, r.note = members.Find(ctx, s.Words(), addrs)
+		r.List, r.note = members.Find(ctx, s.Words(), addrs, last.List)
 		return r, nil
 	})
 }
