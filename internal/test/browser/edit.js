@@ -283,7 +283,7 @@ export const tests = {
     assert.equal(String(gunzipSync(await stored(site, '/bytes/gzip') ?? '')), '{"n":2}');
 
     await tab.row('none').click();
-    for (const [isNull, shown, value] of /** @type {const} */ ([[false, 'Empty:', Buffer.alloc(0)], [true, 'Null:', null]])) {
+    for (const [isNull, shown, value] of /** @type {const} */ ([[false, 'No data', Buffer.alloc(0)], [true, 'Null:', null]])) {
       await tab.press('Edit');
       await tab.field('Null, which is not the same as empty').setChecked(isNull);
       await save(tab);

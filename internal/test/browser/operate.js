@@ -58,7 +58,7 @@ export const tests = {
       assert.equal(await tab.page.getByRole('button', { name: 'End session' }).count(), 0);
       await parties.shift()?.close();
     }
-    await tab.shows(report, /holds\s+worker-2\s+\S+\s+at most \d+/, '1 waiting');
+    await tab.shows(report, /holds\s+worker-2\s+\S+\s+\d+/, '1 waiting');
     await tab.glance('at-most');
     tab.expectFailure(404); // the member whose files the console reads may lag
     await eventually(async () => {

@@ -24,6 +24,29 @@ export const tests = {
     await Promise.all([other, ...servers].map((program) => program.stop()));
   },
 
+  async 'the members stay listed once while one and then two servers are stopped'(tab, { kind }) {
+    if (kind === 'apache') return;
+    tab.expectFailure(503);
+    tab.expectFailure(504);
+    tab.expectFailure('net');
+    const servers = await ensemble('4lw.commands.whitelist=*');
+    const other = await startConsole(await freePort(), '--server', servers.map(({ address }) => address.replace('127.0.0.1', 'localhost')).join());
+    await tab.open(other.link);
+    await tab.follow('Ensemble');
+    await tab.shows(tab.main, '3 of 3 ready');
+    await servers[0]?.stop();
+    await tab.shows(tab.main, '2 of 3 ready');
+    await tab.shows(tab.card('Members'), 'dial tcp');
+    await tab.glance('one-stopped');
+    await servers[1]?.stop();
+    await tab.shows(tab.main, '0 of 3 ready');
+    await tab.shows(tab.card('Members'), '#1', '#2', '#3', 'no quorum');
+    assert.doesNotMatch(await tab.card('Members').innerText(), /server recover/);
+    await tab.glance('two-stopped');
+    await tab.page.goto('about:blank');
+    await Promise.all([other, ...servers.slice(2)].map((program) => program.stop()));
+  },
+
   async 'a second ensemble says what to switch on, and the page outlasts outages'(tab, { kind, address }) {
     const bare = await standalone(kind);
     await put(bare.address, { '/only-here': 'before' });

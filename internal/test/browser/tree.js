@@ -52,7 +52,7 @@ export const tests = {
   async 'values are decoded'(tab) {
     const value = tab.card('Value');
     await tab.visit('tree/data');
-    for (const [name, text] of Object.entries({ gzip: '"packed": "with gzip"', zlib: '"packed": "with zlib"', null: 'Null', empty: 'Empty', binary: 'ff 00 00 00 04', gbk: 'B' })) {
+    for (const [name, text] of Object.entries({ gzip: '"packed": "with gzip"', zlib: '"packed": "with zlib"', null: 'Null', empty: 'No data', binary: 'ff 00 00 00 04', gbk: 'B' })) {
       await tab.row(name).click();
       await tab.shows(tab.main.getByRole('heading', { level: 1 }), name);
       await tab.shows(value, text);

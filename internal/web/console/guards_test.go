@@ -201,7 +201,7 @@ func TestCallWaitsOnlyAWhileForASilentServer(t *testing.T) {
 		}
 		defer silent.Close()
 		began := time.Now()
-		consoletest.For(t, silent.Addr().String(), "").Get("/api/v1/znode?path=/").Want(503, "no server of the ensemble default responds")
+		consoletest.For(t, silent.Addr().String(), "").Get("/api/v1/znode?path=/").Want(503, "no server of the ensemble default accepts sessions")
 		if waited := time.Since(began); waited != 5*time.Second {
 			t.Errorf("the call has waited %v", waited)
 		}

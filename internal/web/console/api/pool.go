@@ -169,7 +169,7 @@ func (s *Session) Client(ctx context.Context) (*zk.Client, error) {
 
 func (s *Session) unavailable() error {
 	return Errorf(http.StatusServiceUnavailable, "Unavailable",
-		"no server of the ensemble %s responds", s.ensemble.Name)
+		"no server of the ensemble %s accepts sessions", s.ensemble.Name).WithHint("See the Ensemble page.")
 }
 
 // Release ends one use. For a session of Open it returns when the session is closed.

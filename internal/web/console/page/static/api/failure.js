@@ -42,7 +42,7 @@ const titles = {
   NoNode: 'Znode not found',
   Offline: 'The console is not responding',
   Timeout: 'The request timed out',
-  Unavailable: 'No server is responding',
+  Unavailable: 'The ensemble is unavailable',
 };
 
 /**

@@ -94,12 +94,21 @@ function memberTable(members) {
     { title: 'Role', cell: ({ state, mode }) => (state === 'ready'
       ? badge(mode ?? state, mode === 'leader' || mode === 'standalone' ? 'good' : 'plain')
       : badge(mode ?? state.replace('-', ' '), state === 'down' ? 'bad' : 'warning')) },
-    { title: 'Version', class: 'wide', cell: ({ version, reason }) => [version, reason && h('div', { class: 'muted' }, sentence(reason))] },
+    { title: 'Version', class: 'wide', cell: ({ version, reason }) => [version, reason && cause(reason)] },
     { title: 'Zxid', class: 'number mono', cell: ({ zxid }) => zxid ?? '–' },
     number('Lag', 'lag'),
     number('Znodes', 'znodes'),
     number('Connections', 'connections'),
   ], members);
+}
+
+/**
+ * Shows the first clause of a reason, "CAUSE; DETAIL. ADVICE". The rest is in the tooltip and the doctor's report.
+ * @param {string} reason
+ */
+function cause(reason) {
+  const [clause = reason] = /^(?:\([^)]*\)|(?![;.] ).)+/.exec(reason) ?? [];
+  return h('div', { class: 'muted', title: reason }, sentence(clause));
 }
 
 /** @param {() => void} changed */

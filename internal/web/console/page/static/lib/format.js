@@ -66,8 +66,9 @@ export function dateTime(time) {
 
 /**
  * Returns a message of the API as a sentence. Go's errors have no capital and no full stop.
+ * An address, as in "localhost:8080", and a system error, as in "dial tcp", keep their case.
  * @param {string} message
  */
 export function sentence(message) {
-  return message.replace(/^(?!paddock)[a-z]+(?=[ ,:]|$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/[^.?!]$/, '$&.');
+  return message.replace(/^(?!paddock|(?:dial|read|write) tcp)[a-z]+(?=[ ,]|:(?!\d)|$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/[^.?!]$/, '$&.');
 }

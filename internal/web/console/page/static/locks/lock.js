@@ -55,7 +55,7 @@ export function lockCard({ ensemble }, lock, mayEnd, changed, known) {
     if (held || !holder) return age(held ?? party.since);
     const found = (/** @type {string} */ time) => [known.set(key, time), changed()];
     return [
-      h('span', { title: 'Includes any time spent waiting. Znodes do not record when a lock is acquired.' }, 'at most '), age(party.since),
+      Object.assign(age(party.since), { title: 'At most this long: it includes any time spent waiting. Znodes do not record when a lock is acquired.' }),
       ensemble.history && lock.kind !== 'semaphore' && iconButton('history', 'Look up exact time', () => lookUp(party, found)),
     ];
   }

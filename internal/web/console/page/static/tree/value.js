@@ -73,7 +73,7 @@ export function valueCard({ ensemble, writable }, path, read) {
       ],
       writable && button('Edit', edit, { icon: 'edit', key: 'edit' }));
     refill(warning, value.note && notice('info', sentence(value.note)));
-    refill(body, value.size > 0 ? [value.decoded && decoded(value.decoded), code(value)] : h('p', { class: 'padded muted' }, value.null ? 'Null: this znode has no value.' : 'Empty: the value has no bytes.'));
+    refill(body, value.size > 0 ? [value.decoded && decoded(value.decoded), code(value)] : h('p', { class: 'padded muted' }, value.null ? 'Null: this znode has no value.' : 'No data'));
     fill(footer, bytes(value.size), value.view.packing !== 'none' && `, and ${bytes(value.unpackedSize)} uncompressed`).hidden = value.size === 0;
   }
 
