@@ -82,9 +82,17 @@ func (e *exam) checkCoverage(members []*server) {
 			missing = append(missing, label(m.ID))
 		}
 	}
-	e.unchecked(members[i], "no information about "+strings.Join(missing, ", ")+
-		": either down, or the client address must be passed as an argument",
+	why := ": either down, or the client address must be passed as an argument"
+	if len(members)+len(e.downWithoutConfig()) >= len(members[i].members().Members) {
+		why = ": no response"
+	}
+	e.unchecked(members[i], "no information about "+strings.Join(missing, ", ")+why,
 		"members", "peers", "digests", "epochs")
+}
+
+// downWithoutConfig returns the given addresses that do not respond. Their ids are unknown.
+func (e *exam) downWithoutConfig() []*server {
+	return slices.DeleteFunc(slices.Clone(e.servers), func(s *server) bool { return s.up || s.cfg != nil })
 }
 
 func (e *exam) compareSettings(s *server, earlier []*server) {

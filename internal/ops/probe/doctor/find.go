@@ -48,8 +48,12 @@ func (e *exam) findServers() {
 		others := e.otherMembers(e.servers[0])
 		e.askAll(others)
 		for _, s := range others {
-			if words.HungUp(s.failed["srvr"]) {
+			switch err := s.failed["srvr"]; {
+			case words.HungUp(err):
 				e.reportHangUp(note, s) // only a note, because the address may be a guess
+			case words.TimedOut(err):
+				e.find(warning, "server", s, "%s does not respond: %v", s, s.downError()).
+					advise("Check whether the server or its host is stalled, and whether a firewall blocks its client port.")
 			}
 		}
 		// A firewall may hide them from this machine alone. checkCoverage names them.

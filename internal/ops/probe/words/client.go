@@ -35,6 +35,12 @@ var maxAnswer = 64 << 20
 // Refused reports whether err means that a server does not allow a word, or does not know it.
 func Refused(err error) bool { return err == ErrNotAllowed || err == ErrNoAnswer }
 
+// TimedOut reports whether err means that a server did not accept a connection, or did not respond, in time.
+func TimedOut(err error) bool {
+	netErr, ok := errors.AsType[net.Error](err)
+	return errors.Is(err, errTimeout) || ok && netErr.Timeout()
+}
+
 // A Client sends four-letter words.
 type Client struct {
 	TLS     func(host string) *tls.Config // nil is plain text; the result must name the server
