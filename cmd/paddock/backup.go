@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -277,22 +276,16 @@ func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srv
 	if addr == "" {
 		return words.Srvr{}, "", backup.ErrNoAddress
 	}
-	c := words.Client{TLS: secure, Timeout: 10 * time.Second}
 	host, port, _ := net.SplitHostPort(addr)
 	hostOmitted := port != "" && host == ""
-	configuredWildcard := b.server == "" && net.ParseIP(host).IsUnspecified()
-	anyHost := hostOmitted || configuredWildcard
-	if anyHost {
-		addr = net.JoinHostPort("localhost", port)
+	if hostOmitted || b.server == "" {
+		b.settings.ExpectLocalServer(files.Config)
 	}
+	if hostOmitted || b.server == "" && net.ParseIP(host).IsUnspecified() {
+		addr = net.JoinHostPort("127.0.0.1", port) // localhost may not resolve
+	}
+	c := words.Client{TLS: b.settings.ServerTLS(), Timeout: 10 * time.Second}
 	srvr, err := c.Srvr(ctx, addr)
-	if cfg := files.Config; anyHost && cfg != nil && errors.As(err, new(*tls.CertificateVerificationError)) {
-		// Few certificates name localhost. Most have the host of the member's own line.
-		if own, ok := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID); ok {
-			c.TLS = func(string) *tls.Config { return secure(own.Addrs[0].Host) }
-			srvr, err = c.Srvr(ctx, addr)
-		}
-	}
 	return srvr, addr, err
 }
 

@@ -189,6 +189,7 @@ func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
 	}
 	announceLocalServer(s)
 	e.From = s.Source
+	e.Login.ExpectLocalServer(s.Config)
 	return nil
 }
 

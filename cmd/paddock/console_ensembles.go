@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/web/console/api"
@@ -67,8 +68,12 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 	for _, e := range list {
 		e.From, e.Login.File = cmp.Or(from[e.Name], from[""]), cmp.Or(settings[e.Name], settings[""])
 		err := load(e.Login)
+		files := new(past.Files)
 		if err == nil && e.From != "" {
-			_, err = openFiles(e.From)
+			files, err = openFiles(e.From)
+		}
+		if err == nil && len(o.servers)+len(endpoints) == 0 {
+			e.Login.ExpectLocalServer(files.Config)
 		}
 		if servers := cmp.Or(admin[e.Name], admin[""]); err == nil && servers != "" {
 			e.Admin = strings.Split(servers, ",")

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/doctor"
+	"paddock/internal/ops/znodes/dial"
 )
 
 const doctorHelp = `Check a server or an ensemble, and report problems, suggested fixes and skipped
@@ -54,6 +55,7 @@ func doctorCommand() *cobra.Command {
 				if err := targetLocalServer(cmd.Context(), &opt); err != nil {
 					return err
 				}
+				opt.TLS = dial.LocalTLS(opt.TLS, localConfig())
 			}
 			return runDoctor(cmd, opt, ask.json)
 		},

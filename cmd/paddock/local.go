@@ -31,6 +31,15 @@ const needsTLS = "the server has only a TLS port: give --tls-truststore and --tl
 
 func findLocalServer() (*local.Server, error) { return local.Find(etcDir, programPath()) }
 
+// localConfig returns the configuration of the local server, or nil.
+func localConfig() *config.Config {
+	s, err := findLocalServer()
+	if err != nil {
+		return nil
+	}
+	return s.Config
+}
+
 func programPath() string {
 	program, _ := os.Executable() // without it, only the archive is not found
 	program, _ = filepath.EvalSymlinks(program)

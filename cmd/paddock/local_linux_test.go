@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paddock/internal/test/certtest"
 	"paddock/internal/test/netns"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
@@ -245,6 +246,58 @@ func TestScheduledBackupKeepsTheServerThatItFound(t *testing.T) {
 			t.Error(log)
 		}
 	})
+}
+
+// The certificate has only an address of this machine that no tool dials.
+func TestLocalToolsWithoutLocalhostInTheCertificate(t *testing.T) {
+	t.Parallel()
+	for name, keys := range map[string]string{
+		"all interfaces": "secureClientPort=2281",
+		"loopback":       "secureClientPort=2281 secureClientPortAddress=127.0.0.1",
+		"default port":   "secureClientPort=2181",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			onTestHost(t, func(h *testHost) {
+				ca := certtest.NewCA(t)
+				for key, value := range ca.Keys("ssl.", ca.Issue("server", certtest.Hosts("127.0.0.9"))) {
+					keys += " " + key + "=" + value
+				}
+				h.serve(packageConfig, "dataDir=@/data admin.enableServer=false "+keys)
+				flags := tlsFlagsOf(ca, "operator")
+				given := " --server 127.0.0.1:" + regexp.MustCompile(`\d+`).FindString(keys)
+				h.write("@/any-host", "zookeeper.ssl.hostnameVerification=false")
+				h.createAndDelete(flags+given+" --client-configuration @/any-host", "a")
+
+				const rejected = "failed to verify"
+				for _, line := range []string{"backup @/backups", "backup @/backups --from " + packageConfig, undoConfig,
+					"doctor --skip disk,ports", "doctor --skip disk " + packageConfig} {
+					out, _ := h.command(line + flags).CombinedOutput()
+					if !regexp.MustCompile(`backup=|1 created|: standalone`).Match(out) || strings.Contains(string(out), rejected) {
+						t.Errorf("%s:\n%s", line, out)
+					}
+				}
+				h.want("doctor"+given+flags, 1, rejected)
+				h.want(undoConfig+" --from "+packageConfig+given+flags, 1, rejected)
+				h.want("backup @/backups --from "+packageConfig+given+flags, 0, rejected)
+
+				_, log := startLogged(t, h.command("console"+flags), "token=")
+				token := regexp.MustCompile(`token=(\w+)`).FindStringSubmatch(log.String())[1]
+				for route, want := range map[string]string{"znode?path=/config": `"path":"/config"`, "ensemble": `"ready"`} {
+					req, err := http.NewRequest("GET", "http://127.0.0.1:9998/api/v1/"+route, nil)
+					must(t, err)
+					req.Header.Set("Authorization", "Bearer "+token)
+					res, err := http.DefaultClient.Do(req)
+					must(t, err)
+					body, _ := io.ReadAll(res.Body)
+					res.Body.Close()
+					if !strings.Contains(string(body), want) {
+						t.Errorf("the console's %s: %s", route, body)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestConsoleGetsOnlyTheLocalServersFiles(t *testing.T) {

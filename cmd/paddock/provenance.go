@@ -20,7 +20,7 @@ import (
 const provenanceTime = 3 * time.Second
 
 func provenanceWords(settings *dial.Settings) words.Client {
-	return words.Client{TLS: settings.TLS(), Timeout: provenanceTime}
+	return words.Client{TLS: settings.ServerTLS(), Timeout: provenanceTime}
 }
 
 // checkDefaultSource refuses the default of --from if a server runs at addr on other files.

@@ -14,6 +14,7 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/duration"
 )
 
@@ -48,6 +49,9 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 			}
 			deadline := time.Now().Add(wait)
 			if ensemble {
+				if len(args)+len(ask.servers) == 0 {
+					ask.Client.TLS = dial.LocalTLS(ask.Client.TLS, localConfig())
+				}
 				return ensembleStatus(cmd, &ask, addrs, deadline)
 			}
 			all := ask.Status(cmd.Context(), addrs)

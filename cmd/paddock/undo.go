@@ -150,6 +150,9 @@ func (w *writeFlags) open(ctx context.Context, from string, since, until past.Mo
 	if err != nil {
 		return nil, nil, err
 	}
+	if !w.namedSource { // so the user has not given --server either
+		w.login.ExpectLocalServer(files.Config)
+	}
 	c, err := w.login.Dial(ctx)
 	if err != nil {
 		return nil, nil, plainInterrupt(err)

@@ -51,7 +51,7 @@ func checkCommonName(authority *x509.Certificate, name string) error {
 			!slices.ContainsFunc(authority.ExcludedDNSDomains, func(base string) bool { return matchName(name, base) }) // a star could stand for it
 	}
 	if !ok {
-		return fmt.Errorf("the certificate has no subject alternative name, "+
+		return fmt.Errorf("the certificate has no subject alternative name of the required type, "+
 			"so its common name %q is checked as a hostname and is not permitted", name)
 	}
 	return nil

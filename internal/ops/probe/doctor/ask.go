@@ -15,6 +15,7 @@ import (
 	"paddock/internal/consensus/diag"
 	"paddock/internal/consensus/zab"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 
@@ -34,9 +35,13 @@ func (e *exam) askAll(servers []*server) {
 // askServer fills s.live. It changes nothing else, so several calls may run at once.
 func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
+	client := e.Client
+	if s.ownAddr {
+		client.TLS = dial.LocalTLS(client.TLS, s.cfg)
+	}
 	var err error
-	s.Srvr, err = e.SrvrWithRetry(e.ctx, s.addr)
-	s.client, s.atLimit = e.AvoidLimit(e.ctx, s.addr, err)
+	s.Srvr, err = client.SrvrWithRetry(e.ctx, s.addr)
+	s.client, s.atLimit = client.AvoidLimit(e.ctx, s.addr, err)
 	if s.atLimit {
 		s.Srvr, err = s.client.Srvr(e.ctx, s.addr)
 	}

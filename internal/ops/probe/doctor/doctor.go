@@ -69,6 +69,7 @@ type server struct {
 	addr      string         // "" if it cannot be asked
 	cfg       *config.Config // nil without a zoo.cfg
 	container *image.Setup   // nil unless the zoo.cfg is a container's
+	ownAddr   bool           // the doctor has taken addr from cfg
 	listedAs  *quorum.Member // the line that led to it, if it was not named
 	compared  bool           // its whole tree has been compared with another member's
 	wasRead   bool           // compareZnodes has reported on it

@@ -32,7 +32,7 @@ func (e *exam) findServers() {
 	}
 	for _, addr := range e.Addrs {
 		if i := slices.IndexFunc(e.servers, func(s *server) bool { return e.listensAt(s, addr) }); i >= 0 {
-			e.servers[i].addr = addr // its certificate may need this name
+			e.servers[i].addr, e.servers[i].ownAddr = addr, false // its certificate may need this name
 		} else {
 			e.servers = append(e.servers, &server{name: addr, addr: addr})
 		}
@@ -94,7 +94,7 @@ func (e *exam) addFile(file string) {
 		e.unchecked(s, "the configuration cannot be loaded", slices.Clone(Checks[2:])...)
 		return
 	}
-	s.cfg, s.addr = cfg, e.ownAddr(cfg)
+	s.cfg, s.addr, s.ownAddr = cfg, e.ownAddr(cfg), true
 	e.servers = append(e.servers, s)
 }
 

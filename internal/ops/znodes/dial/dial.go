@@ -107,7 +107,7 @@ func (l *Login) Close() {
 func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error) {
 	opts := []zk.Option{
 		zk.WithSessionTimeout(l.Timeout), zk.WithMaxReply(l.maxReply()),
-		zk.WithTLSFunc(l.TLS()), zk.WithSASL(l.mechanism), zk.WithHooks(l.Hooks),
+		zk.WithTLSFunc(l.ServerTLS()), zk.WithSASL(l.mechanism), zk.WithHooks(l.Hooks),
 	}
 	if !l.Wait {
 		opts = append(opts, zk.WithConnectRounds(connectRounds))

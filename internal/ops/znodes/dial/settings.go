@@ -52,6 +52,10 @@ type Settings struct {
 	// SkipHostnameByDefault makes ssl.hostnameVerification default to false. The certificate chain is still verified.
 	SkipHostnameByDefault bool
 
+	// ExpectLocalServer sets these.
+	local       bool
+	localConfig *config.Config
+
 	// Load sets these.
 	props  map[string]string
 	log    *slog.Logger

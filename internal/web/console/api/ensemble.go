@@ -66,5 +66,5 @@ func (e *Ensemble) Chroot() string {
 
 // Words returns a client for four-letter words.
 func (e *Ensemble) Words() words.Client {
-	return words.Client{TLS: e.Login.TLS(), Timeout: wordTime, Dial: e.Login.NetDial()}
+	return words.Client{TLS: e.Login.ServerTLS(), Timeout: wordTime, Dial: e.Login.NetDial()}
 }
