@@ -37,12 +37,17 @@ export const tests = {
     await servers[0]?.stop();
     await tab.shows(tab.main, '2 of 3 ready');
     await tab.shows(tab.card('Members'), 'dial tcp');
+    await tab.shows(tab.card('Doctor'), 'does not respond');
     await tab.glance('one-stopped');
     await servers[1]?.stop();
     await tab.shows(tab.main, '0 of 3 ready');
     await tab.shows(tab.card('Members'), '#1', '#2', '#3', 'no quorum');
     assert.doesNotMatch(await tab.card('Members').innerText(), /server recover/);
+    await tab.shows(tab.card('Doctor'), 'no quorum');
     await tab.glance('two-stopped');
+    await tab.follow('Tree');
+    await tab.shows(tab.main, 'accepts sessions', 'See the Ensemble page');
+    await tab.glance('tree-without-a-quorum');
     await tab.page.goto('about:blank');
     await Promise.all([other, ...servers.slice(2)].map((program) => program.stop()));
   },

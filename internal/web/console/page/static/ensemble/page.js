@@ -50,6 +50,10 @@ export function open({ signal, writable }) {
   /** @type {string[]} */
   let doctorAsks = [];
   let lackedWords = false;
+  /** @type {number | undefined} */
+  let wereReady;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let nextExamination;
   handOver.hidden = true;
 
   const again = live(body, signal, 1000, async (visible) => {
@@ -68,9 +72,13 @@ export function open({ signal, writable }) {
     handOver.hidden = !writable || members.length < 2;
     const ready = members.filter(({ state }) => state === 'ready').length;
     const lacksWords = notes.some(asksForWord) || (lackedWords && ready < members.length); // a member that restarts asks for nothing
-    // The doctor's old report would keep the notice on the page. The API caches that report for 5 s.
-    if (lackedWords && !lacksWords) setTimeout(doctor.examine, 5000);
+    // The doctor's old report would keep the notice on the page, or hide an outage. The API caches that report for 5 s.
+    if ((lackedWords && !lacksWords) || ready !== (wereReady ?? ready)) {
+      clearTimeout(nextExamination);
+      nextExamination = setTimeout(doctor.examine, 5000);
+    }
     lackedWords = lacksWords;
+    wereReady = ready;
     verdict.replaceChildren(badge(`${ready} of ${members.length} ready`, ready === members.length ? 'good' : ready > 0 ? 'warning' : 'bad'));
     return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', null, memberTable(members))];
   });
