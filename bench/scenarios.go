@@ -179,7 +179,7 @@ var churn = scenario{"open+close a session 32×1", zooKeeper | echo, func(s *sys
 }}
 
 // writeOnce is like churn, but each session writes once, so each needs a line in the client logs.
-var writeOnce = scenario{"write once in a session 32×1", zooKeeper, func(s *system, d time.Duration) ([]metric, error) {
+var writeOnce = scenario{"one write per session", zooKeeper, func(s *system, d time.Duration) ([]metric, error) {
 	if err := prepare(s.addrs()[0], load.Spec{Workload: "createdelete", Dir: "/zkb/once"}); err != nil {
 		return nil, err
 	}

@@ -270,10 +270,11 @@ func TestLocalToolsWithoutLocalhostInTheCertificate(t *testing.T) {
 				h.createAndDelete(flags+given+" --client-configuration @/any-host", "a")
 
 				const rejected = "failed to verify"
+				succeeded := regexp.MustCompile(`backup=|1 created|: standalone`)
 				for _, line := range []string{"backup @/backups", "backup @/backups --from " + packageConfig, undoConfig,
 					"doctor --skip disk,ports", "doctor --skip disk " + packageConfig} {
 					out, _ := h.command(line + flags).CombinedOutput()
-					if !regexp.MustCompile(`backup=|1 created|: standalone`).Match(out) || strings.Contains(string(out), rejected) {
+					if !succeeded.Match(out) || strings.Contains(string(out), rejected) {
 						t.Errorf("%s:\n%s", line, out)
 					}
 				}
@@ -283,7 +284,8 @@ func TestLocalToolsWithoutLocalhostInTheCertificate(t *testing.T) {
 
 				_, log := startLogged(t, h.command("console"+flags), "token=")
 				token := regexp.MustCompile(`token=(\w+)`).FindStringSubmatch(log.String())[1]
-				for route, want := range map[string]string{"znode?path=/config": `"path":"/config"`, "ensemble": `"ready"`} {
+				routes := map[string]string{"znode?path=/config": `"path":"/config"`, "ensemble": `"ready"`}
+				for route, want := range routes {
 					req, err := http.NewRequest("GET", "http://127.0.0.1:9998/api/v1/"+route, nil)
 					must(t, err)
 					req.Header.Set("Authorization", "Bearer "+token)

@@ -59,7 +59,8 @@ func TestStatusOfServers(t *testing.T) {
 
 func TestStatusOfAnEnsemble(t *testing.T) {
 	t.Parallel()
-	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: steady(map[string]string{"4lw.commands.whitelist": "srvr"})})
+	settings := steady(map[string]string{"4lw.commands.whitelist": "srvr"})
+	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Settings: settings})
 	want := func(code int, pattern string, args ...string) {
 		t.Helper()
 		cmd := paddock(append([]string{"status", "--ensemble", "--timeout=40s"}, args...)...)

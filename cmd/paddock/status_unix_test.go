@@ -58,7 +58,8 @@ func TestStatusOfAnOutageFitsATerminal(t *testing.T) {
 
 func TestStatusOfAnEnsembleEndsWithASummary(t *testing.T) {
 	t.Parallel()
-	e := servertest.NewEnsemble(t, "pppo", servertest.Options{Settings: steady(map[string]string{"4lw.commands.whitelist": "*"})})
+	settings := steady(map[string]string{"4lw.commands.whitelist": "*"})
+	e := servertest.NewEnsemble(t, "pppo", servertest.Options{Settings: settings})
 	e.Start()
 	for id, summary := range []string{
 		"3 of 3 voters are ready; the ensemble can lose 1",

@@ -53,7 +53,7 @@ func (e *exam) findServers() {
 				e.reportHangUp(note, s) // only a note, because the address may be a guess
 			case words.TimedOut(err):
 				e.find(warning, "server", s, "%s does not respond: %v", s, s.downError()).
-					advise("Check whether the server or its host is stalled, and whether a firewall blocks its client port.")
+					advise("Check whether the server or its host is stalled, or a firewall blocks its client port.")
 			}
 		}
 		// A firewall may hide them from this machine alone. checkCoverage names them.

@@ -99,7 +99,8 @@ func TestCheckRealServers(t *testing.T) {
 		"leaderServes=no":              {whitelist: "srvr", extra: "leaderServes=no"},
 		"leaderServes=no, with diag":   {whitelist: "diag", extra: "leaderServes=no", askLeader: true},
 		"leaderServes=no, leader only": {"srvr", "leaderServes=no", true, "pass the address of a member"},
-		"sessions need a login":        {"srvr", "enforce.auth.enabled=true\nenforce.auth.schemes=digest", false, "add conf"},
+		"sessions need a login": {whitelist: "srvr", extra: "enforce.auth.enabled=true\nenforce.auth.schemes=digest",
+			wantErr: "add conf"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package members finds the members of an ensemble from some of their client addresses, their health, and the
-// member that serves each session. It asks with four-letter words, which need no identity. Only Check may open a session.
+// member that serves each session. It asks with four-letter words, which need no identity.
+// Only Check may open a session.
 package members
 
 import (

@@ -54,7 +54,8 @@ func TestFind(t *testing.T) {
 
 		"a short name is down":     {"a:1 b:1", "a:7:8 b.example:7:8", "[{1 a a:1} {2 b.example b:1}]"},
 		"two short names are down": {"a:1 b:1 c:1", three, "[{1 a a:1} {  b:1} {  c:1}]"},
-		"one of two is named":      {"a:1 b:1", three, "[{1 a a:1} {2 b.example b.example:1} {3 c.example c.example:1}]"},
+		"one of two is named": {"a:1 b:1", three,
+			"[{1 a a:1} {2 b.example b.example:1} {3 c.example c.example:1}]"},
 		"another's published port": {"a:1", "0.0.0.0:7:8;1 alias:9:10;1", "[{1 0.0.0.0 a:1} {2 alias }]"},
 		"one port for two":         {"a:1", "0.0.0.0:7:8;1 b:7:8;1 b:9:10;1", "[{1 0.0.0.0 a:1} {2 b b:1} {3 b }]"},
 	} {

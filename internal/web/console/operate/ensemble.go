@@ -51,7 +51,7 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
 	var refusing []string
 	for _, m := range r.List {
-		own := top.NoVitals(words.Status{State: members.Unknown, Reason: "its client address is unknown: add it to --server"})
+		own := top.NoVitals(words.Status{State: members.Unknown, Reason: "its address is unknown: add it to --server"})
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}
