@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"iter"
 	"net"
 	"net/netip"
 	"os"
@@ -38,7 +37,7 @@ func LocalTLS(secure func(host string) *tls.Config, cfg *config.Config) func(hos
 	if secure == nil {
 		return nil
 	}
-	m := machine{names: []string{"localhost"}, resolver: net.DefaultResolver}
+	m := machine{names: []string{"localhost"}, lookup: net.DefaultResolver.LookupNetIP}
 	m.hostname, _ = os.Hostname() // without it, the other names remain
 	if cfg != nil {
 		own, _ := cfg.Ensemble.Members.Member(cfg.Ensemble.ServerID)
@@ -60,10 +59,7 @@ type machine struct {
 	hostname string
 	names    []string // its other names, which need not resolve
 	addrs    []netip.Addr
-	resolver interface {
-		LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
-		LookupAddr(ctx context.Context, addr string) ([]string, error)
-	}
+	lookup   func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
 // config repeats the whole verification for each name, so the chain and its revocation are always checked.
@@ -83,7 +79,7 @@ func (m machine) config(secure func(host string) *tls.Config, host string) *tls.
 		if !m.has(ctx, host) {
 			return err
 		}
-		for name := range m.candidates(ctx, state.PeerCertificates[0]) {
+		for _, name := range m.candidates(state.PeerCertificates[0]) {
 			if name != "" && secure(name).VerifyConnection(state) == nil && m.has(ctx, name) {
 				return nil
 			}
@@ -93,38 +89,17 @@ func (m machine) config(secure func(host string) *tls.Config, host string) *tls.
 	return c
 }
 
-// candidates returns the names that cert may have for this machine. Those that may need slow lookups are last.
-func (m machine) candidates(ctx context.Context, cert *x509.Certificate) iter.Seq[string] {
-	var names []string
+// candidates returns the names that cert may have for this machine. A wildcard stands for the short hostname.
+func (m machine) candidates(cert *x509.Certificate) []string {
+	names := append([]string{m.hostname}, m.names...)
 	for _, ip := range cert.IPAddresses {
 		names = append(names, ip.String())
 	}
 	label, _, _ := strings.Cut(m.hostname, ".")
-	hasWildcard := false
 	for _, name := range append([]string{cert.Subject.CommonName}, cert.DNSNames...) {
-		hasWildcard = hasWildcard || strings.Contains(name, "*")
 		names = append(names, strings.Replace(name, "*", label, 1))
 	}
-	names = append(names, m.names...)
-	names = append(names, m.hostname)
-	return func(yield func(string) bool) {
-		for _, name := range names {
-			if !yield(name) {
-				return
-			}
-		}
-		if !hasWildcard {
-			return
-		}
-		for _, addr := range m.addrs {
-			found, _ := m.resolver.LookupAddr(ctx, addr.String()) // a failed lookup adds no name
-			for _, name := range found {
-				if !yield(name) {
-					return
-				}
-			}
-		}
-	}
+	return names
 }
 
 // has reports whether host, a name or an IP address, is this machine.
@@ -132,7 +107,7 @@ func (m machine) has(ctx context.Context, host string) bool {
 	if host == m.hostname || slices.Contains(m.names, host) {
 		return true
 	}
-	ips, _ := m.resolver.LookupNetIP(ctx, "ip", host) // a failed lookup matches nothing
+	ips, _ := m.lookup(ctx, "ip", host) // a failed lookup matches nothing
 	return slices.ContainsFunc(ips, func(ip netip.Addr) bool {
 		return ip.IsLoopback() || slices.Contains(m.addrs, ip.Unmap())
 	})

@@ -17,21 +17,12 @@ import (
 // hosts is a resolver with one address for each name.
 type hosts map[string]string
 
-func (h hosts) LookupNetIP(_ context.Context, _, host string) ([]netip.Addr, error) {
+func (h hosts) lookup(_ context.Context, _, host string) ([]netip.Addr, error) {
 	if addr, ok := h[host]; ok {
 		host = addr
 	}
 	ip, err := netip.ParseAddr(host)
 	return []netip.Addr{ip}, err
-}
-
-func (h hosts) LookupAddr(_ context.Context, addr string) (names []string, _ error) {
-	for name := range h {
-		if h[name] == addr {
-			names = append(names, name)
-		}
-	}
-	return names, nil
 }
 
 func TestNamesOfTheLocalServer(t *testing.T) {
@@ -49,15 +40,15 @@ func TestNamesOfTheLocalServer(t *testing.T) {
 	defer s.Close()
 	m := machine{hostname: "box", names: []string{"localhost", "zk1.nat.test"},
 		addrs: []netip.Addr{netip.MustParseAddr("192.0.2.1")},
-		resolver: hosts{"here.test": "192.0.2.1", "there.test": "192.0.2.2", "box.debian.test": "127.0.1.1",
-			"alias.reverse.test": "192.0.2.1", "box.other.test": "192.0.2.2"}}
+		lookup: hosts{"here.test": "192.0.2.1", "there.test": "192.0.2.2", "box.debian.test": "127.0.1.1",
+			"box.other.test": "192.0.2.2"}.lookup}
 	accepts := func(host string, cert *certtest.Cert) bool {
 		state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert.Leaf}}
 		return m.config(s.TLS(), host).VerifyConnection(state) == nil
 	}
 	for name, want := range map[string]bool{
 		"localhost": true, "box": true, "zk1.nat.test": true, "here.test": true, "192.0.2.1": true,
-		"*.nat.test": true, "*.debian.test": true, "*.reverse.test": true,
+		"*.nat.test": true, "*.debian.test": true,
 		"there.test": false, "unknown.test": false, "192.0.2.2": false, "*.other.test": false,
 	} {
 		if got := accepts("127.0.0.1", ca.Issue("server", certtest.Hosts(name))); got != want {
