@@ -3,18 +3,18 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/words"
-	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/duration"
 )
 
@@ -33,10 +33,11 @@ and its recovered successor, both leaders are reported as not ready.
 On a terminal, long reasons wrap, and details and advice follow the table.
 
 With --ensemble, it finds and checks all members. Use this before you restart a
-server. It asks conf, or else opens a session to read /zookeeper/config. If it
+member. It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
-A leader with leaderServes=no counts as ready, and a member with a different list
-of voters does not. On a terminal, the last line says how many voters can fail.
+A leader with leaderServes=no counts as ready, but cannot list the members.
+A standalone server fails the check. On a terminal, the last line says how many
+voters can fail.
 
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
 usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
@@ -47,18 +48,20 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 			if err != nil {
 				return &exitError{2, err}
 			}
-			deadline := time.Now().Add(wait)
+			check, pause := plainStatus, 100*time.Millisecond
 			if ensemble {
-				if len(args)+len(ask.servers) == 0 {
-					ask.Client.TLS = dial.LocalTLS(ask.Client.TLS, localConfig())
-				}
-				return ensembleStatus(cmd, &ask, addrs, deadline)
+				check, pause = members.Check, 500*time.Millisecond // each attempt may open sessions
 			}
-			all := ask.Status(cmd.Context(), addrs)
-			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), 100*time.Millisecond) {
-				all = ask.Status(context.WithoutCancel(cmd.Context()), addrs) // Ctrl-C must not make servers look down
+			deadline := time.Now().Add(wait)
+			all, summary := check(cmd.Context(), ask.Client, addrs)
+			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), pause) {
+				// Ctrl-C must not make servers look down.
+				all, summary = check(context.WithoutCancel(cmd.Context()), ask.Client, addrs)
 			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
+			if err == nil && summary != "" && !ask.json && terminal.Width(cmd.OutOrStdout()) > 0 {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", summary)
+			}
 			output.WarnOfStandalones(cmd.ErrOrStderr(), all)
 			if err == nil && slices.ContainsFunc(all, notReady) {
 				return errors.New("") // the lines say why
@@ -72,23 +75,7 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 	return cmd
 }
 
-// ensembleRetry is longer than the pause of plain status, because each attempt may open sessions.
-const ensembleRetry = 500 * time.Millisecond
-
-func ensembleStatus(cmd *cobra.Command, ask *askFlags, addrs []string, deadline time.Time) error {
-	ctx := context.WithoutCancel(cmd.Context()) // Ctrl-C must not make servers look down
-	h := members.Check(ctx, ask.Client, addrs)
-	for !h.Ready() && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), ensembleRetry) {
-		h = members.Check(ctx, ask.Client, addrs)
-	}
-	err := output.EnsembleStatus(cmd.OutOrStdout(), h, ask.json)
-	switch {
-	case err != nil || h.Err != nil:
-		return cmp.Or(err, h.Err)
-	case !h.Ready():
-		return errors.New("") // the lines say why
-	case h.Config == nil:
-		printWarning(addrs[0] + " is a standalone server, not a member of an ensemble")
-	}
-	return nil
+// plainStatus is like members.Check, for only the servers at addrs.
+func plainStatus(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
+	return c.Status(ctx, addrs), ""
 }

@@ -69,16 +69,16 @@ func TestStatusOfAnEnsemble(t *testing.T) {
 			t.Errorf("%s: status %d and %q, want %d and %q", args, got, out, code, pattern)
 		}
 	}
-	want(1, `.* down .*\npaddock: cannot list the members: pass .*\n`, "--wait=300ms", e.Addr(1))
+	want(1, `.* down .*\nserver.\* +unknown .* cannot list the members: pass .*\n`, "--wait=300ms", e.Addr(1))
 	e.Start()
 	want(0, `(\S+ +ready .*\n){3}`, "--wait=2m", e.Addr())
-	want(1, `\S+ +ready .*\n(server.\d +unknown .* pass it as an argument\n){2}`, e.Addr(1)) // they share a host
+	want(1, `\S+ +ready .*\n(server.\d +unknown .* pass its client address .*\n){2}`, e.Addr(1)) // they share a host
 	e.Stop(2)
 	e.Leader()
-	want(1, `{"id":1,.*\n{"id":2,"address":"`+e.Addr(2)+`","state":"down",.*\n{"id":3,.*\n`, "--json", e.Addr())
+	want(1, `{.*"ready".*\n{"address":"`+e.Addr(2)+`","state":"down",.*\n{.*"ready".*\n`, "--json", e.Addr())
 
 	single := servertest.Start(t, servertest.Options{}).Addr()
-	want(0, `\S+ +ready +standalone +0x0\npaddock: warning: .* is a standalone server.*\n`, single)
+	want(1, `\S+ +ready +standalone +0x0\nserver.\* +unknown .* pass an ensemble member .*\n`, single)
 }
 
 // Health checks search both outputs for a mode, so the reason must not name one.

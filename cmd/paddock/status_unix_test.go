@@ -63,8 +63,8 @@ func TestStatusOfAnEnsembleEndsWithASummary(t *testing.T) {
 	e.Start()
 	for id, summary := range []string{
 		"3 of 3 voters are ready; the ensemble can lose 1",
-		"2 of 3 voters are ready; the ensemble cannot lose any",
-		"0 of 3 voters are ready; that is not a quorum",
+		"2 of 3 voters are ready; the ensemble can lose 0",
+		"0 of 3 voters are ready; the ensemble can lose 0",
 	} {
 		if id > 0 {
 			e.Stop(id)

@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/ops/probe/words"
@@ -36,116 +37,99 @@ func (l List) Addrs() (addrs []string) {
 	return addrs
 }
 
-// Find returns the servers at addrs and the other members that they list. last is its previous result, or nil;
-// it identifies the servers that have stopped since. The note says what to enable, if the servers list no members.
+// Find returns the servers at addrs and the other members that they list. If none of them is serving, it returns
+// the members in last, which is its previous result or nil. The note says what to enable, if they do not tell.
 func Find(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
-	s := search{Client: c, last: last}
-	s.run(ctx, addrs)
-	serves := func(addr string) bool { return s.reports[addr].serving }
-	refuses := func(addr string) bool { return words.Refused(s.reports[addr].confErr) }
-	switch {
-	case s.config != nil:
-	case !slices.ContainsFunc(addrs, serves) && slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" }):
-		return last, ""
-	case slices.ContainsFunc(addrs, refuses):
+	list, config, errs := find(ctx, c, addrs, askConf)
+	if config == nil && slices.ContainsFunc(errs, words.Refused) {
 		note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
 	}
-	return s.list, note
+	knewMembers := slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" })
+	if knewMembers && note == "" && !slices.Contains(errs, nil) {
+		return last, ""
+	}
+	return list, note
 }
 
-// A search finds the members once.
-type search struct {
-	words.Client
-	last       List
-	useSession bool // read /zookeeper/config if conf is not enabled
+// A source returns the ID of the server at addr, and its membership or nil.
+type source func(ctx context.Context, c words.Client, addr string) (id string, config *quorum.Config, err error)
 
-	// run sets these.
-	reports map[string]report // by address
-	config  *quorum.Config    // the newest membership; nil if no given server has reported one
-	teller  string            // the server that has reported config
-	list    List
+func askConf(ctx context.Context, c words.Client, addr string) (string, *quorum.Config, error) {
+	text, err := c.Ask(ctx, addr, "conf")
+	settings, lines, _ := strings.Cut(text, "membership: \n")
+	if lines == "" {
+		return "", nil, err
+	}
+	config, err := quorum.Parse(lines)
+	return words.Pairs(settings, "\n", "=")["serverId"], config, err
 }
 
-func (s *search) run(ctx context.Context, addrs []string) {
-	s.reports = map[string]report{}
-	s.askAll(ctx, addrs)
-	for _, addr := range addrs {
-		if c := s.reports[addr].config; c != nil && (s.config == nil || c.Version > s.config.Version) {
-			s.config, s.teller = c, addr
+// find also returns the newest membership or nil, and the error of each of addrs.
+// The list has one entry for each line of that membership.
+func find(ctx context.Context, c words.Client, addrs []string, ask source) (List, *quorum.Config, []error) {
+	ids, configs, errs := make([]string, len(addrs)), make([]*quorum.Config, len(addrs)), make([]error, len(addrs))
+	words.InParallel(len(addrs), func(i int) { ids[i], configs[i], errs[i] = ask(ctx, c, addrs[i]) })
+	var list List
+	var newest *quorum.Config
+	var teller string // the server that has listed it
+	for i, addr := range addrs {
+		m := Member{ID: ids[i], Addr: addr}
+		if config := configs[i]; config != nil && (newest == nil || config.Version > newest.Version) {
+			newest, teller = config, addr
+		}
+		if !slices.ContainsFunc(list, func(o Member) bool { return o.Addr == addr || m.ID != "" && o.ID == m.ID }) {
+			list = append(list, m)
 		}
 	}
-	for _, addr := range addrs {
-		m := Member{ID: s.idAt(addr), Addr: addr}
-		if !slices.ContainsFunc(s.list, func(o Member) bool { return o.Addr == addr || m.ID != "" && o.ID == m.ID }) {
-			s.list = append(s.list, m)
-		}
+	if newest == nil {
+		return list, nil, errs
 	}
-	if s.config == nil {
-		return
-	}
-	given := len(s.list)
-	for _, line := range s.config.Members {
-		addr := ClientAddr(s.config, line, s.TLS != nil, s.teller, sameHost)
-		if elsewhere(addr, s.teller) {
+	given := len(list)
+	for _, line := range newest.Members {
+		addr := ClientAddr(newest, line, c.TLS != nil, teller, sameHost)
+		if elsewhere(addr, teller) {
 			addr = ""
 		}
-		s.list = s.list.with(line, addr)
+		list = list.with(line, addr)
 	}
-	s.verifyInferred(ctx, given)
-	s.countOnce(given)
+	isStopped := func(m Member) bool {
+		i := slices.Index(addrs, m.Addr)
+		return m.ID == "" && errs[i] != nil && !words.Refused(errs[i])
+	}
+	if slices.ContainsFunc(list, isStopped) {
+		list = list.countOnce(isStopped, notFound(ctx, c, list[given:], ask))
+	}
+	return list, newest, errs
 }
 
-// idAt returns the id of the server at a given address, or "".
-func (s *search) idAt(addr string) string {
-	r := s.reports[addr]
-	i := slices.IndexFunc(s.last, func(m Member) bool { return m.Addr == addr })
-	switch {
-	case s.config == nil:
-		return ""
-	case r.id != "" || r.serving || i < 0:
-		return r.id
-	}
-	for _, other := range s.reports {
-		if other.id == s.last[i].ID { // that member has moved
-			return ""
+// notFound returns the members that do not report their ID at their address.
+func notFound(ctx context.Context, c words.Client, list List, ask source) (missing List) {
+	ids := make([]string, len(list))
+	words.InParallel(len(list), func(i int) {
+		if list[i].Addr != "" {
+			ids[i], _, _ = ask(ctx, c, list[i].Addr) // after an error, the ID is ""
+		}
+	})
+	for i, m := range list {
+		if ids[i] != m.ID {
+			missing = append(missing, m)
 		}
 	}
-	return s.last[i].ID
+	return missing
 }
 
-// verifyInferred removes each address after the given ones that leads to another server. Behind NAT,
-// a line may have a client port that another member has published.
-func (s *search) verifyInferred(ctx context.Context, given int) {
-	s.askAll(ctx, s.list[given:].Addrs())
-	for i := given; i < len(s.list); i++ {
-		m := &s.list[i]
-		r := s.reports[m.Addr]
-		isTaken := slices.ContainsFunc(s.list[:i], func(o Member) bool { return o.Addr == m.Addr })
-		if isTaken || r.standalone || r.id != "" && r.id != m.ID {
-			m.Addr = ""
-		}
-	}
-}
-
-// countOnce removes the second entry of each stopped server. Such a server cannot report its id, and may have been
+// countOnce removes the second entry of each stopped server. Such a server cannot report its ID, and may have been
 // given by another name than its line has. DNS cannot match the two behind NAT, or after a pod is deleted.
-func (s *search) countOnce(given int) {
-	isStopped := func(m Member) bool { return !s.reports[m.Addr].serving }
-	isUnidentified := func(m Member) bool { return m.ID == "" && isStopped(m) }
-	isUnconfirmed := func(m Member) bool { return s.reports[m.Addr].id == "" && isStopped(m) }
-	named, inferred := s.list[:given], s.list[given:]
-	otherNamed := slices.DeleteFunc(slices.Clone(named), isUnidentified)
-	otherInferred := slices.DeleteFunc(slices.Clone(inferred), isUnconfirmed)
-	unidentified, unconfirmed := len(named)-len(otherNamed), len(inferred)-len(otherInferred)
-	if unidentified == 1 && unconfirmed == 1 {
-		m, line := &named[slices.IndexFunc(named, isUnidentified)], inferred[slices.IndexFunc(inferred, isUnconfirmed)]
-		m.ID, m.Host = line.ID, line.Host
+// So if some members are missing, it assumes that the given servers that have stopped are among them.
+func (l List) countOnce(isStopped func(Member) bool, missing List) List {
+	if len(missing) == 0 {
+		return l
 	}
-	if unidentified >= unconfirmed {
-		s.list = slices.Concat(named, otherInferred)
-	} else {
-		s.list = slices.Concat(otherNamed, inferred)
+	rest := slices.DeleteFunc(slices.Clone(l), isStopped)
+	if len(missing) == 1 && len(rest) == len(l)-1 { // the match is unambiguous, so keep the given address
+		rest[slices.Index(rest, missing[0])].Addr = l[slices.IndexFunc(l, isStopped)].Addr
 	}
+	return rest
 }
 
 // with adds the member of a line, or completes its entry. A server that is down has not told its id.

@@ -52,12 +52,13 @@ func TestFind(t *testing.T) {
 		"another's loopback": {"a:1", "127.0.0.1:7:8;1 127.0.0.1:9:10;2", "[{1 127.0.0.1 a:1} {2 127.0.0.1 }]"},
 		"a single server":    {"a:1", "", "[{  a:1}]"},
 
-		"a short name is down":     {"a:1 b:1", "a:7:8 b.example:7:8", "[{1 a a:1} {2 b.example b:1}]"},
-		"two short names are down": {"a:1 b:1 c:1", three, "[{1 a a:1} {  b:1} {  c:1}]"},
+		"a short name is down": {"a:1 b:1", "a:7:8 b.example:7:8", "[{1 a a:1} {2 b.example b:1}]"},
+		"two short names are down": {"a:1 b:1 c:1", three,
+			"[{1 a a:1} {2 b.example b.example:1} {3 c.example c.example:1}]"},
 		"one of two is named": {"a:1 b:1", three,
 			"[{1 a a:1} {2 b.example b.example:1} {3 c.example c.example:1}]"},
-		"another's published port": {"a:1", "0.0.0.0:7:8;1 alias:9:10;1", "[{1 0.0.0.0 a:1} {2 alias }]"},
-		"one port for two":         {"a:1", "0.0.0.0:7:8;1 b:7:8;1 b:9:10;1", "[{1 0.0.0.0 a:1} {2 b b:1} {3 b }]"},
+		"a published port is down": {"a:1 b:2", "0.0.0.0:7:8;1 alias:9:10;1", "[{1 0.0.0.0 a:1} {2 alias b:2}]"},
+		"no member is missing":     {"a:1 b:1", "a:7:8", "[{1 a a:1} {  b:1}]"},
 	} {
 		list, note := Find(t.Context(), onlyA(tt.lines), strings.Fields(tt.named), nil)
 		if fmt.Sprint(list) != tt.want || note != "" {
@@ -68,9 +69,9 @@ func TestFind(t *testing.T) {
 
 func TestFindRemembersStoppedServers(t *testing.T) {
 	last := List{{"1", "a", "a:1"}, {"2", "b.example", "b:1"}, {"3", "c.example", "c:1"}}
-	for _, named := range []string{"a:1 b:1 c:1", "b:1"} {
-		list, _ := Find(t.Context(), onlyA("a:7:8 b.example:7:8 c.example:7:8"), strings.Fields(named), last)
-		if !slices.Equal(list, last) {
+	for named, want := range map[string]List{"b:1": last, "a:1": {{Addr: "a:1"}}} { // a is now standalone
+		list, _ := Find(t.Context(), onlyA(""), strings.Fields(named), last)
+		if !slices.Equal(list, want) {
 			t.Errorf("%s: %v", named, list)
 		}
 	}

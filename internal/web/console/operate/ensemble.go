@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paddock/internal/ops/probe/doctor"
-	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/web/console/api"
@@ -51,7 +50,7 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
 	var refusing []string
 	for _, m := range r.List {
-		own := top.NoVitals(words.Status{State: members.Unknown, Reason: "its address is unknown: add it to --server"})
+		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the server list has no client address: name it in --server"})
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}
