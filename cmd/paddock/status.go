@@ -37,7 +37,7 @@ member. It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
 A leader with leaderServes=no counts as ready, but cannot list the members.
 A standalone server fails the check. On a terminal, the last line says how many
-voters can fail.
+voters can fail, if the members could be listed.
 
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
 usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,

@@ -64,7 +64,6 @@ func TestStatusOfAnEnsembleEndsWithASummary(t *testing.T) {
 	for id, summary := range []string{
 		"3 of 3 voters are ready; the ensemble can lose 1",
 		"2 of 3 voters are ready; the ensemble can lose 0",
-		"0 of 3 voters are ready; the ensemble can lose 0",
 	} {
 		if id > 0 {
 			e.Stop(id)
