@@ -5,12 +5,15 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/output"
+	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/duration"
 )
@@ -18,6 +21,7 @@ import (
 func readinessCommand() *cobra.Command {
 	var ask askFlags
 	var wait time.Duration
+	var ensemble bool
 	notReady := func(s words.Status) bool { return s.State != words.Ready }
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
@@ -28,20 +32,36 @@ no session or whitelist entry. In a split brain, including one between an ensemb
 and its recovered successor, both leaders are reported as not ready.
 On a terminal, long reasons wrap, and details and advice follow the table.
 
+With --ensemble, it finds and checks all members. Use this before you restart a
+member. It asks conf, or else opens a session to read /zookeeper/config. If it
+cannot infer a member's client address, as behind NAT, pass that address too.
+A leader with leaderServes=no counts as ready, but cannot list the members.
+A standalone server fails the check. On a terminal, the last line says how many
+voters can fail, if the members could be listed.
+
 The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
 usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
-		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181`,
+		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181
+  paddock status --ensemble --wait 1m zk1:2181`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			addrs, err := ask.open(cmd.Context(), args)
 			if err != nil {
 				return &exitError{2, err}
 			}
+			check, pause := plainStatus, 100*time.Millisecond
+			if ensemble {
+				check, pause = members.Check, 500*time.Millisecond // each attempt may open sessions
+			}
 			deadline := time.Now().Add(wait)
-			all := ask.Status(cmd.Context(), addrs)
-			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), 100*time.Millisecond) {
-				all = ask.Status(context.WithoutCancel(cmd.Context()), addrs) // Ctrl-C must not make servers look down
+			all, summary := check(cmd.Context(), ask.Client, addrs)
+			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), pause) {
+				// Ctrl-C must not make servers look down.
+				all, summary = check(context.WithoutCancel(cmd.Context()), ask.Client, addrs)
 			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
+			if err == nil && summary != "" && !ask.json && terminal.Width(cmd.OutOrStdout()) > 0 {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", summary)
+			}
 			output.WarnOfStandalones(cmd.ErrOrStderr(), all)
 			if err == nil && slices.ContainsFunc(all, notReady) {
 				return errors.New("") // the lines say why
@@ -51,5 +71,11 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 	}
 	ask.define(cmd, 3*time.Second)
 	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until all servers are ready, for up to this `TIME`, such as 1m")
+	cmd.Flags().BoolVar(&ensemble, "ensemble", false, "find and check all members of the servers' ensemble")
 	return cmd
+}
+
+// plainStatus is like members.Check, for only the servers at addrs.
+func plainStatus(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
+	return c.Status(ctx, addrs), ""
 }

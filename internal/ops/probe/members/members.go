@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package members finds the members of an ensemble from some of their client addresses, and the
+// Package members finds the members of an ensemble from some of their client addresses, their health, and the
 // member that serves each session. It asks with four-letter words, which need no identity.
+// Only Check may open a session.
 package members
 
 import (
@@ -36,32 +37,54 @@ func (l List) Addrs() (addrs []string) {
 	return addrs
 }
 
-// Find returns the servers at addrs and the other members that they list. The note says what to
-// switch on, if they do not tell.
-func Find(ctx context.Context, c words.Client, addrs []string) (list List, note string) {
-	answers, errs := make([]string, len(addrs)), make([]error, len(addrs))
-	words.InParallel(len(addrs), func(i int) { answers[i], errs[i] = c.Ask(ctx, addrs[i], "conf") })
+// Find returns the servers at addrs and the other members that they list. If none of them is serving, it returns
+// the members in last, which is its previous result or nil. The note says what to enable, if they do not tell.
+func Find(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
+	list, config, errs := find(ctx, c, addrs, askConf)
+	if config == nil && slices.ContainsFunc(errs, words.Refused) {
+		note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
+	}
+	knewMembers := slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" })
+	if knewMembers && note == "" && !slices.Contains(errs, nil) {
+		return last, ""
+	}
+	return list, note
+}
+
+// A source returns the ID of the server at addr, and its membership or nil.
+type source func(ctx context.Context, c words.Client, addr string) (id string, config *quorum.Config, err error)
+
+func askConf(ctx context.Context, c words.Client, addr string) (string, *quorum.Config, error) {
+	text, err := c.Ask(ctx, addr, "conf")
+	settings, lines, _ := strings.Cut(text, "membership: \n")
+	if lines == "" {
+		return "", nil, err
+	}
+	config, err := quorum.Parse(lines)
+	return words.Pairs(settings, "\n", "=")["serverId"], config, err
+}
+
+// find also returns the newest membership or nil, and the error of each of addrs.
+// The list has one entry for each line of that membership.
+func find(ctx context.Context, c words.Client, addrs []string, ask source) (List, *quorum.Config, []error) {
+	ids, configs, errs := make([]string, len(addrs)), make([]*quorum.Config, len(addrs)), make([]error, len(addrs))
+	words.InParallel(len(addrs), func(i int) { ids[i], configs[i], errs[i] = ask(ctx, c, addrs[i]) })
+	var list List
 	var newest *quorum.Config
 	var teller string // the server that has listed it
 	for i, addr := range addrs {
-		m := Member{Addr: addr}
-		settings, text, _ := strings.Cut(answers[i], "membership: \n")
-		if config, err := quorum.Parse(text); text != "" && err == nil {
-			m.ID = words.Pairs(settings, "\n", "=")["serverId"]
-			if newest == nil || config.Version > newest.Version {
-				newest, teller = config, addr
-			}
+		m := Member{ID: ids[i], Addr: addr}
+		if config := configs[i]; config != nil && (newest == nil || config.Version > newest.Version) {
+			newest, teller = config, addr
 		}
 		if !slices.ContainsFunc(list, func(o Member) bool { return o.Addr == addr || m.ID != "" && o.ID == m.ID }) {
 			list = append(list, m)
 		}
 	}
 	if newest == nil {
-		if slices.ContainsFunc(errs, words.Refused) {
-			note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
-		}
-		return list, note
+		return list, nil, errs
 	}
+	given := len(list)
 	for _, line := range newest.Members {
 		addr := ClientAddr(newest, line, c.TLS != nil, teller, sameHost)
 		if elsewhere(addr, teller) {
@@ -69,7 +92,44 @@ func Find(ctx context.Context, c words.Client, addrs []string) (list List, note 
 		}
 		list = list.with(line, addr)
 	}
-	return list, ""
+	isStopped := func(m Member) bool {
+		i := slices.Index(addrs, m.Addr)
+		return m.ID == "" && errs[i] != nil && !words.Refused(errs[i])
+	}
+	if slices.ContainsFunc(list, isStopped) {
+		list = list.countOnce(isStopped, notFound(ctx, c, list[given:], ask))
+	}
+	return list, newest, errs
+}
+
+// notFound returns the members that do not report their ID at their address.
+func notFound(ctx context.Context, c words.Client, list List, ask source) (missing List) {
+	ids := make([]string, len(list))
+	words.InParallel(len(list), func(i int) {
+		if list[i].Addr != "" {
+			ids[i], _, _ = ask(ctx, c, list[i].Addr) // after an error, the ID is ""
+		}
+	})
+	for i, m := range list {
+		if ids[i] != m.ID {
+			missing = append(missing, m)
+		}
+	}
+	return missing
+}
+
+// countOnce removes the second entry of each stopped server. Such a server cannot report its ID, and may have been
+// given by another name than its line has. DNS cannot match the two behind NAT, or after a pod is deleted.
+// So if some members are missing, it assumes that the given servers that have stopped are among them.
+func (l List) countOnce(isStopped func(Member) bool, missing List) List {
+	if len(missing) == 0 {
+		return l
+	}
+	rest := slices.DeleteFunc(slices.Clone(l), isStopped)
+	if len(missing) == 1 && len(rest) == len(l)-1 { // the match is unambiguous, so keep the given address
+		rest[slices.Index(rest, missing[0])].Addr = l[slices.IndexFunc(l, isStopped)].Addr
+	}
+	return rest
 }
 
 // with adds the member of a line, or completes its entry. A server that is down has not told its id.

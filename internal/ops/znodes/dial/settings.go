@@ -54,6 +54,10 @@ type Settings struct {
 
 	reload bool // follow changes of the stores, until Close
 
+	// ExpectLocalServer sets these.
+	local       bool
+	localConfig *config.Config
+
 	// Load sets these.
 	props  map[string]string
 	log    *slog.Logger

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package members
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"paddock/internal/consensus/quorum"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+)
+
+// brief returns the address, state and mode of each row.
+func brief(rows []words.Status) string {
+	var all []string
+	for _, r := range rows {
+		all = append(all, strings.TrimSpace(fmt.Sprint(r.Addr, " ", r.State, " ", r.Mode)))
+	}
+	return strings.Join(all, ", ")
+}
+
+func notReady(s words.Status) bool { return s.State != words.Ready }
+
+// An apache plays a server of Apache ZooKeeper. Without a mode, it is not serving.
+type apache struct {
+	id          int
+	mode, lines string
+}
+
+func (a apache) respond(word string) string {
+	switch {
+	case a.id == 0 || word != "srvr" && word != "conf":
+		return ""
+	case a.mode == "":
+		return notServing
+	case word == "conf":
+		return confOf(a.id, a.lines)
+	}
+	return "Zookeeper version: 3.9.5\nZxid: 0x1\nMode: " + a.mode + "\n"
+}
+
+func TestCheck(t *testing.T) {
+	const abc, natLines = "a:7:8 b:7:8 c:7:8", "0.0.0.0:7:8;1 h:17:18;1"
+	type servers = map[string]apache
+	first, second := apache{1, "follower", abc}, apache{2, "leader", abc}
+	behindNAT := servers{
+		"h:1": {1, "leader", natLines},
+		"h:2": {2, "follower", "h:7:8;1 0.0.0.0:7:8;1"},
+	}
+	for name, tt := range map[string]struct {
+		given   string
+		servers servers
+		want    string
+	}{
+		"healthy": {"b:1", servers{"a:1": first, "b:1": second, "c:1": {3, "follower", abc}},
+			"b:1 ready leader, a:1 ready follower, c:1 ready follower"},
+		"a voter has no leader": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {id: 3}},
+			"a:1 ready follower, b:1 ready leader, c:1 not-ready"},
+		"a voter is down": {"a:1", servers{"a:1": first, "b:1": second},
+			"a:1 ready follower, b:1 ready leader, c:1 down"},
+		"leaderServes=no": {"a:1", servers{"a:1": first, "b:1": {id: 2}, "c:1": {3, "follower", abc}},
+			"a:1 ready follower, b:1 ready leader, c:1 ready follower"},
+		"leaderServes=no, behind NAT": {"h:1 h:2", servers{"h:1": {1, "follower", natLines}, "h:2": {id: 2}},
+			"h:1 ready follower, h:2 ready leader"},
+		"two may lead": {"a:1", servers{"a:1": first, "b:1": {id: 2}, "c:1": {id: 3}},
+			"a:1 ready follower, b:1 not-ready, c:1 not-ready"},
+		"a member runs standalone": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {3, "standalone", abc}},
+			"a:1 ready follower, b:1 ready leader, server.3 unknown"},
+		"two names of one server": {"a:1", servers{"a:1": first, "b:1": second, "c:1": second},
+			"a:1 ready follower, b:1 ready leader, server.3 unknown"},
+		"a shared host": {"a:1", servers{"a:1": {1, "leader", "a:7:8 a:9:10"}},
+			"a:1 ready leader, server.2 unknown"},
+		"NAT, one address":   {"h:1", behindNAT, "h:1 ready leader, server.2 unknown"},
+		"NAT, all addresses": {"h:1 h:2", behindNAT, "h:1 ready leader, h:2 ready follower"},
+		"standalone":         {"a:1", servers{"a:1": {1, "standalone", ""}}, "a:1 ready standalone, server.* unknown"},
+		"no list":            {"a:1", servers{"a:1": {id: 1}}, "a:1 not-ready, server.* unknown"},
+	} {
+		c := client(func(addr, word string) string { return tt.servers[addr].respond(word) })
+		rows, _ := Check(t.Context(), c, strings.Fields(tt.given))
+		if brief(rows) != tt.want {
+			t.Errorf("%s: %s", name, brief(rows))
+		}
+	}
+}
+
+func TestCheckRealServers(t *testing.T) {
+	for name, tt := range map[string]struct {
+		whitelist, extra string
+		askLeader        bool
+		wantErr          string
+	}{
+		"conf":                         {whitelist: "conf"},
+		"the default whitelist":        {whitelist: "srvr"},
+		"leaderServes=no":              {whitelist: "srvr", extra: "leaderServes=no"},
+		"leaderServes=no, leader only": {"srvr", "leaderServes=no", true, "pass an ensemble member"},
+		"sessions need a login": {whitelist: "srvr", extra: "enforce.auth.enabled=true\nenforce.auth.schemes=digest",
+			wantErr: "add conf"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				settings := map[string]string{"4lw.commands.whitelist": tt.whitelist}
+				e := servertest.NewEnsemble(t, "pppo", servertest.Options{Settings: settings})
+				for i, s := range e.Servers {
+					e.Members[i] += ";" + s.Addr()
+				}
+				e.Extra = tt.extra
+				c := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}
+				awaitReady := func(ids ...int) {
+					servertest.Await(t, "ready servers", func() bool {
+						return !slices.ContainsFunc(c.Status(t.Context(), strings.Split(e.Addr(ids...), ",")), notReady)
+					})
+				}
+				e.Start(2, 3) // so that 3 leads
+				awaitReady(2)
+				e.Start(1, 4)
+				awaitReady(1, 4)
+				given := []string{e.Addr(4)}
+				if tt.askLeader {
+					given = []string{e.Addr(3)}
+				}
+
+				rows, summary := Check(t.Context(), c, given)
+				if tt.wantErr != "" {
+					if len(rows) != 2 || !notReady(rows[1]) || !strings.Contains(rows[1].Reason, tt.wantErr) {
+						t.Errorf("%v", rows)
+					}
+					return
+				}
+				if len(rows) != 4 || slices.ContainsFunc(rows, notReady) || rows[3].Mode != "leader" ||
+					summary != "3 of 3 voters are ready; the ensemble can lose 1" {
+					t.Fatalf("%v: %s", rows, summary)
+				}
+				e.Stop(1)
+				rows, summary = Check(t.Context(), c, given)
+				if rows[1].State != words.Down || summary != "2 of 3 voters are ready; the ensemble can lose 0" {
+					t.Errorf("without a voter: %v: %s", rows, summary)
+				}
+			})
+		})
+	}
+}
+
+// Both addresses lead to server 1, as they can behind NAT. Only a session tells the servers apart.
+func TestCheckFindsTheSameServerTwiceWithoutConf(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		settings := map[string]string{"4lw.commands.whitelist": "srvr"}
+		e := servertest.NewEnsemble(t, "pp", servertest.Options{Settings: settings})
+		for i, s := range e.Servers {
+			e.Members[i] += ";" + s.Addr()
+		}
+		e.Start()
+		e.Leader()
+		dial := testnet.NetDial(t)
+		c := words.Client{Timeout: servertest.Patience}
+		c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) { return dial(ctx, network, e.Addr(1)) }
+		rows, _ := Check(t.Context(), c, []string{e.Addr(1)})
+		if len(rows) != 2 || rows[1].Addr != "server.2" || !strings.Contains(rows[1].Reason, "pass its client address") {
+			t.Errorf("%v", rows)
+		}
+	})
+}
+
+func TestFewestFailures(t *testing.T) {
+	const threeGroups = "group.1=1:2:3 group.2=4:5:6 group.3=7:8:9"
+	for _, tt := range []struct {
+		voters, down int // the last voters are down
+		rule         string
+		canLose      int // -1 without a quorum
+	}{
+		{1, 0, "", 0}, {2, 0, "", 0}, {3, 0, "", 1}, {3, 1, "", 0}, {3, 2, "", -1}, {4, 0, "", 1}, {5, 0, "", 2},
+		{3, 0, "group.1=1:2:3 weight.2=3", 0},
+		{5, 0, "group.1=1:2:3:4:5 weight.3=2 weight.4=2", 1},
+		{5, 2, "group.1=1:2:3:4:5 weight.4=0 weight.5=0", 1},
+		{9, 0, threeGroups, 3}, {9, 1, threeGroups, 2}, {9, 3, threeGroups, 1}, {9, 5, threeGroups, -1},
+	} {
+		var up []int64
+		lines := strings.Fields(tt.rule)
+		for id := range int64(tt.voters) {
+			lines = append(lines, fmt.Sprintf("server.%d=h%[1]d:7:8", id+1))
+			if int(id) < tt.voters-tt.down {
+				up = append(up, id+1)
+			}
+		}
+		config, err := quorum.Parse(strings.Join(lines, "\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fewestFailures(config, up, 0) - 1; got != tt.canLose {
+			t.Errorf("%+v: got %d", tt, got)
+		}
+	}
+}
