@@ -50,8 +50,10 @@ func (p *Plan) withRemedy(err error) error {
 	if !ok {
 		return err
 	}
-	expiring := func(w *subtree.Write) bool { return w.Owner != 0 && (w.Path == e.Path || w.Path == path.Dir(e.Path)) }
-	if e.Code == zk.ErrNoNode && slices.ContainsFunc(p.Writes, expiring) {
+	isSwept := func(w *subtree.Write) bool {
+		return w.Create && w.Owner != 0 && (w.Path == e.Path || w.Path == path.Dir(e.Path))
+	}
+	if e.Code == zk.ErrNoNode && slices.ContainsFunc(p.Writes, isSwept) {
 		return fmt.Errorf("%w (the server removes a container or TTL znode while it has no children)", err)
 	}
 	switch e.Code {

@@ -11,7 +11,7 @@ import (
 const (
 	defaultMaxBuffer = 0xfffff // a server's jute.maxbuffer
 	requestFraming   = 64      // the part of jute.maxbuffer that is left for a request's header
-	maxOpBytes       = 16e6    // of a request beside its largest value; more operations would stall the servers
+	maxOverhead      = 16e6    // bytes of a request beyond its largest value; more would stall the servers
 	repeatsPerRaise  = 1000    // bytes of repeated values for each unit of MaxRaise: 1 GB by default
 )
 
@@ -20,7 +20,7 @@ func (p *Plan) requestSize(maxBuffer int) int {
 	if maxBuffer == 0 {
 		return subtree.MaxRequest
 	}
-	return max(1, min(maxBuffer-requestFraming, p.largestValue()+maxOpBytes))
+	return max(1, min(maxBuffer-requestFraming, p.largestValue()+maxOverhead))
 }
 
 func (p *Plan) largestValue() (size int) {
@@ -65,7 +65,7 @@ func (p *Plan) checkRepeats() error {
 	largest, known := p.largestValue(), p.opt.MaxBuffer
 	sizes := []int{p.requestSize(known)}
 	if known < largest { // the servers have accepted that value, so a smaller limit is not theirs
-		sizes = []int{p.requestSize(defaultMaxBuffer), largest + subtree.MaxRequest, largest + maxOpBytes}
+		sizes = []int{p.requestSize(defaultMaxBuffer), largest + subtree.MaxRequest, largest + maxOverhead}
 	}
 	for _, size := range sizes {
 		if fits(size) {

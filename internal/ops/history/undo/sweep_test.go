@@ -43,3 +43,16 @@ func TestServerRemovesAContainerDuringAnUndo(t *testing.T) {
 		})
 	}
 }
+
+func TestMissingContainerStopsTheRestoreOfItsValue(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newPrivateSite(t, nil)
+		lock := s.root + "/lock"
+		s.do(zk.CreateContainerOp(lock, []byte("right"), zk.OpenACL))
+		before := s.now()
+		s.do(set(lock, "wrong"))
+		p := s.plan(s.at(lock, before), Options{})
+		s.do(remove(lock))
+		s.expectError(p.Apply(s.ctx), "another client changed it")
+	})
+}

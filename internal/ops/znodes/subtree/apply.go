@@ -142,8 +142,7 @@ func (s *sender) sendBatch(ctx context.Context, batch []piece) error {
 	return err
 }
 
-// sweptWrite returns the container or TTL znode that err reports missing, if the plan adds no children to it.
-// The server would also have removed it after the plan.
+// sweptWrite returns the write whose znode err reports missing, if the server may have removed that znode.
 func sweptWrite(batch []piece, err error) *Write {
 	e, ok := errors.AsType[*zk.Error](err)
 	if !ok || e.Code != zk.ErrNoNode {
@@ -152,7 +151,7 @@ func sweptWrite(batch []piece, err error) *Write {
 	for _, p := range batch {
 		w := p.w
 		failed := e.Path == w.Path || e.Path == Join(w.Path, ScratchName)
-		if failed && w.Owner != 0 && w.children == 0 && !p.create && !w.swept {
+		if failed && w.mayBeSwept() && !p.create && !w.swept {
 			return w
 		}
 	}
@@ -237,7 +236,7 @@ func (s *sender) setACLs(ctx context.Context, w *Write, inDoubt bool) error {
 		for try := 1; try < aclTries && errors.Is(err, zk.ErrConnectionLoss); try++ {
 			err = s.setACL(ctx, w, list, version, true)
 		}
-		if err != nil && !((w.mayVanish || w.Owner != 0) && errors.Is(err, zk.ErrNoNode)) {
+		if err != nil && !((w.mayVanish || w.mayBeSwept()) && errors.Is(err, zk.ErrNoNode)) {
 			return err
 		}
 		s.confirm(changes)

@@ -18,7 +18,7 @@ type Write struct {
 	Path  string
 	Data  []byte
 	ACL   []zk.ACL
-	Owner int64    // marks a new container or TTL znode
+	Owner int64    // marks a container or TTL znode
 	Seen  Versions // of an existing znode
 
 	Create, Delete bool
@@ -36,6 +36,10 @@ type Write struct {
 	interimBytes    int    // of Interim when it was scheduled, which Plan.Retry must not exceed
 	counter         *int32 // if not nil, the sequence counter that a znode must still have at its deletion
 }
+
+// mayBeSwept reports whether nothing is lost if the server removes the znode during the plan. That holds for a
+// container or TTL znode that gets no children and no changes, which the server would also remove afterwards.
+func (w *Write) mayBeSwept() bool { return w.Owner != 0 && w.children == 0 && !w.newData && !w.newACL }
 
 // Replace plans to replace the data or the ACL of an existing znode.
 func (w *Write) Replace(data, acl bool) {
