@@ -14,10 +14,10 @@ const UsualConfig = "/etc/zookeeper/zoo.cfg"
 const BackupCommand = `"paddock backup --from ` + UsualConfig + ` --uncommitted /var/backups/paddock-conflict"`
 
 // AdviceAddServers says how to add empty servers without a split brain (docs/operate/ensembles.md#add-servers-safely).
-const AdviceAddServers = "Add the wiped servers one at a time, because they could otherwise form a second quorum: " +
-	"start one with the running voters and itself in its server list, and wait until it is ready. " +
-	"If the other servers do not list it, add it to their lists and do a rolling restart, or use reconfig, " +
-	"before you start the next."
+const AdviceAddServers = "Add the wiped servers one at a time. " +
+	"If the running voters do not list them, they could form a second quorum. In that case, " +
+	"start each one with the voters' server list plus itself, and wait until it is ready; " +
+	"then add it to the other lists and do a rolling restart, or use reconfig."
 
 // ForContainer returns advice with a backup command that works in the image, which has no /var/backups.
 func ForContainer(advice string) string {

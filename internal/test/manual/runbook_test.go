@@ -70,8 +70,8 @@ func noteRunning(running map[string]bool, st step) {
 // playRunbook kills the victim after the command in a line of the page.
 func playRunbook(d *drill, line int, victim string) {
 	d.settings = runbookTiming
-	// So zk5 leads, and has the highest ID. That is the worst case: after a crash it can win the election before it
-	// hears of another leader.
+	// This makes zk5, which has the highest ID, the leader. That is the worst case: after a crash it can win the
+	// election before it hears of another leader.
 	crashSite(d, 5, 4)
 	d.hosts = []int{1, 2, 3, 4, 5}
 	p := d.startProbes()

@@ -14,7 +14,8 @@ import (
 )
 
 // RecentStarts returns ever earlier values for q.Since, for a caller that wants the last changes of q.
-// The first covers two logs. The others add at most a third to the cost of reading the whole range.
+// The first start covers two logs, and each later one four times as many. Together, the later ones cost at most
+// a third of a full read.
 func (f *Files) RecentStarts(ctx context.Context, q Query) (starts []Moment) {
 	l, err := f.listFrom(ctx, q.Until)
 	if err != nil || len(l.logs) == 0 { // reading the changes reports the error
