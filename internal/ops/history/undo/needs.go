@@ -21,6 +21,9 @@ const highCost = 10_000
 func (p *Plan) schedule(ctx context.Context) error {
 	if p.MaxRequest == 0 {
 		p.MaxRequest = p.requestSize(p.opt.MaxBuffer)
+		if p.largestValue() <= subtree.MaxRequest { // only a larger value proves that all servers have a raised limit
+			p.MaxRequest = min(p.MaxRequest, defaultMaxBuffer-requestFraming)
+		}
 	}
 	if p.opt.Preview {
 		p.noteCost()

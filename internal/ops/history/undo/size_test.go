@@ -90,10 +90,11 @@ func TestRequestsFollowTheServersLimit(t *testing.T) {
 		size      int
 		want      int // transactions
 	}{
-		"raised":     {"4194304", Options{MaxBuffer: largeBuffer}, 3_000_000, 1},
-		"default":    {"1048575", Options{MaxBuffer: defaultMaxBuffer}, 1_010_000, 6},
-		"lowered":    {"50000", Options{MaxBuffer: 50_000}, 1, 5},
-		"overridden": {"4194304", Options{MaxBuffer: largeBuffer, MaxRequest: 50_000}, 1, 5},
+		"raised":           {"4194304", Options{MaxBuffer: largeBuffer}, 3_000_000, 1},
+		"default":          {"1048575", Options{MaxBuffer: defaultMaxBuffer}, 1_010_000, 6},
+		"raised elsewhere": {"1048575", Options{MaxBuffer: largeBuffer}, 900_000, 2},
+		"lowered":          {"50000", Options{MaxBuffer: 50_000}, 1, 5},
+		"overridden":       {"4194304", Options{MaxBuffer: largeBuffer, MaxRequest: 50_000}, 1, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
