@@ -21,7 +21,9 @@ func TestDoctor(t *testing.T) {
 	examine := func(s *server, want ...string) {
 		t.Helper()
 		args := c.lab.within(s.id, []string{program[0], "doctor", "--skip=disk", "--timeout=30s", filepath.Join(s.dir, "zoo.cfg")})
-		out, _ := exec.Command(args[0], args[1:]...).CombinedOutput()
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Env = append(cmd.Environ(), "SERVER_JVMFLAGS="+s.jvmFlags()) // or it warns that they would be lost
+		out, _ := cmd.CombinedOutput()
 		t.Logf("%v:\n%s", s, out)
 		for _, text := range want {
 			if !strings.Contains(string(out), text) {

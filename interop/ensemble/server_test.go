@@ -154,13 +154,17 @@ func (s *server) run(p program) {
 	if info, err := os.Stat(s.log()); err == nil {
 		s.from = int(info.Size())
 	}
-	// By default, servers must not delete znodes by themselves while trees are compared.
-	flags := "-Xmx192m -Dinterop.level=INFO " + s.c.flags + " -Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest
-	cmd := process.Command(s.c.lab.within(s.id, p.command(t)), filepath.Join(s.dir, "zoo.cfg"), flags)
+	cmd := process.Command(s.c.lab.within(s.id, p.command(t)), filepath.Join(s.dir, "zoo.cfg"), s.jvmFlags())
 	var err error
 	s.proc, err = process.StartLogged(cmd, s.log())
 	must(t, err)
 	s.c.note("start %v, pid %d", s, s.proc.Pid())
+}
+
+// jvmFlags returns the server's SERVER_JVMFLAGS.
+func (s *server) jvmFlags() string {
+	const superuser = " -Dzookeeper.DigestAuthenticationProvider.superDigest=" + superDigest
+	return "-Xmx192m -Dinterop.level=INFO " + s.c.flags + superuser
 }
 
 func (s *server) log() string { return filepath.Join(s.dir, s.program().String()+".log") }
