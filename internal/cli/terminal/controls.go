@@ -32,7 +32,9 @@ func replaceControls(text string, escape func(char string) string) string {
 	done := 0
 	for i := 0; i < len(text); {
 		r, n := utf8.DecodeRuneInString(text[i:])
-		if r == utf8.RuneError && n == 1 || unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
+		isInvalid := r == utf8.RuneError && n == 1
+		isControl := unicode.IsControl(r) && r != '\n' && r != '\t'
+		if isInvalid || isControl || unicode.Is(unicode.Bidi_Control, r) {
 			b.WriteString(text[done:i])
 			b.WriteString(escape(text[i : i+n]))
 			done = i + n
