@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"zkbench/internal/meter"
 )
 
 // A comparison runs scenarios on several systems alternately.
@@ -30,7 +32,7 @@ type comparison struct {
 
 func (c *comparison) flags(command string) *flag.FlagSet {
 	fs := flag.NewFlagSet(command, flag.ExitOnError)
-	fs.IntVar(&c.rounds, "rounds", 0, "rounds of each scenario (default: 3 for most)")
+	fs.IntVar(&c.rounds, "rounds", 0, "rounds of each scenario (default: 3 for most, 16 for headline figures)")
 	fs.DurationVar(&c.duration, "d", 1500*time.Millisecond, "measured time of one load; twice that at a fixed rate")
 	fs.DurationVar(&c.warmup, "warmup", 0, "time limit per JVM for repeating scenarios until its JIT compilers are idle (default: 60 times -d)")
 	fs.StringVar(&c.only, "only", "", "run only the scenarios that match this `regexp`")
@@ -59,7 +61,8 @@ func tableMain(args []string) error {
 	if fs.NArg() > 0 {
 		return errors.New("table takes no servers; compare does")
 	}
-	err := c.run("table", []string{"paddock", "apache", "nio", "echo", "etcd"})
+	// In this order and its reverse, paddock runs right next to both of Apache's transports.
+	err := c.run("table", []string{"apache", "paddock", "nio", "echo", "etcd"})
 	nioWins := c.results.selectTransports()
 	c.results.writeSummary(os.Stdout)
 	c.results.writeTable(os.Stdout)
@@ -127,11 +130,14 @@ func (c *comparison) run(setNames string, args []string) error {
 			}
 			defer c.zones.close()
 		}
+		began := meter.Start(nil)
 		for _, p := range phases {
-			if c.runPhase(ctx, p); ctx.Err() != nil {
+			c.runPhase(ctx, p)
+			if ctx.Err() != nil {
 				break
 			}
 		}
+		c.results.machine = began.Stop()
 		return errors.Join(c.failures...)
 	})
 }
@@ -159,7 +165,11 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 		}
 	}
 	for _, sc := range p.scenarios {
-		for range cmp.Or(c.rounds, p.rounds) {
+		rounds := p.rounds
+		if sc.kinds&needsManyRounds != 0 {
+			rounds = manyRounds
+		}
+		for range cmp.Or(c.rounds, rounds) {
 			for _, s := range running {
 				if s.kind&sc.kinds == 0 || ctx.Err() != nil {
 					continue

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"zkbench/internal/meter"
 )
 
 // The names of the two builds that regress compares.
@@ -46,7 +48,10 @@ func regressMain(args []string) error {
 		}
 		systems[0].name = before
 		c.systems = systems
-		return c.alternate(ctx, phases, *rounds)
+		began := meter.Start(nil)
+		err = c.alternate(ctx, phases, *rounds)
+		c.results.machine = began.Stop()
+		return err
 	})
 	return errors.Join(err, c.results.writeVerdicts(os.Stdout))
 }

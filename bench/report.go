@@ -10,13 +10,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"zkbench/internal/meter"
 )
 
 // results holds the figures of all rounds.
 type results struct {
 	systems []string
 	rows    []*row
-	others  []float64 // cores that other programs used during each load
+	others  []float64    // cores that other programs used during each load
+	machine meter.Window // of the whole run
 }
 
 // A row is one metric of one scenario.
@@ -104,8 +107,8 @@ func (r *results) writeTable(w io.Writer) {
 		cells := []string{first.title()}
 		for _, name := range []string{first.name, serverCPU, p99} {
 			row := r.find(first.servers, first.scenario, name)
-			v := row.of("paddock")
-			cells = append(cells, number(v), number(v/row.of("apache")), number(v/row.of("echo")))
+			toBaseline := median(row.ratios("paddock", "echo"))
+			cells = append(cells, number(row.of("paddock")), row.ratioTo("apache"), number(toBaseline))
 		}
 		cells[1] += " " + first.unit
 		return cells
@@ -123,7 +126,7 @@ func (r *results) writeEtcd(w io.Writer) {
 		cells := []string{first.title()}
 		for _, name := range []string{first.name, serverCPU, p99} {
 			row := r.find(first.servers, first.scenario, name)
-			cells = append(cells, number(row.of("etcd")), number(row.of("paddock")/row.of("etcd")))
+			cells = append(cells, number(row.of("etcd")), row.ratioTo("etcd"))
 		}
 		cells[1] += " " + first.unit
 		return cells
@@ -155,15 +158,9 @@ func (r *results) writeOthers(w io.Writer) {
 	if len(r.others) > 0 {
 		fmt.Fprintf(w, "\nOther programs used %.2f of the %d cores during the median load, and %.2f at most.\n",
 			median(r.others), runtime.NumCPU(), slices.Max(r.others))
+		fmt.Fprintf(w, "The hypervisor took %.0f s of CPU time during the %.0f s of the run.\n",
+			r.machine.Steal*r.machine.Seconds, r.machine.Seconds)
 	}
-}
-
-func median(values []float64) float64 {
-	if len(values) == 0 {
-		return math.NaN()
-	}
-	v := slices.Sorted(slices.Values(values))
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
 // number formats v with at most three significant digits.

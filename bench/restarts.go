@@ -41,7 +41,7 @@ func recovery(n int) scenario {
 			return nil, err
 		}
 		took := clock() - began
-		time.Sleep(d) // a snapshot in progress may finish
+		time.Sleep(3 * d) // a snapshot in progress may finish
 		srv, memory := s.servers[0], meter.RSS(s.pids()...)
 		srv.kill()
 		disk, err := srv.diskUsage()

@@ -49,12 +49,12 @@ var (
 
 	ensembleLoads = rehearsed(
 		onAll("read 50×4", load.Spec{Workload: "read", InFlight: 4}),
-		writeDeep,
+		withManyRounds(writeDeep),
 		onSome("write at the leader 50×1", theLeader, load.Spec{Workload: "write"}),
 		onSome("write at the followers 50×1", followers, load.Spec{Workload: "write"}),
 		mixed,
 		multi,
-		atRate("write", 500),
+		withManyRounds(atRate("write", 500)),
 	)
 )
 
@@ -85,7 +85,11 @@ func series(of func(workload string, n int) scenario, sizes ...int) (all []scena
 
 var sets = map[string][]phase{
 	"table": {
-		{1, 3, rehearsed(read, readDeep, writeAlone, write, writeDeep, mixed, createDelete, multi, atRate("write", 2000), churn, fanOut(1000))},
+		{1, 3, rehearsed(
+			withManyRounds(read), readDeep,
+			withManyRounds(writeAlone), withManyRounds(write), withManyRounds(writeDeep),
+			mixed, createDelete, multi, withManyRounds(atRate("write", 2000)), churn, fanOut(1000),
+		)},
 		{1, 3, rehearsed(clickHouse)}, // apart, since its million znodes stay in the tree
 		{0, 3, []scenario{startup}},
 		{0, 1, []scenario{million}},

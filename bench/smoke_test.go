@@ -190,7 +190,11 @@ func TestCompare(t *testing.T) {
 
 func TestTable(t *testing.T) {
 	var r results
-	for system, rounds := range map[string][]float64{"paddock": {900_000, 123_456, 1}, "apache": {60_000, 63_456}, "echo": {493_824}} {
+	for system, rounds := range map[string][]float64{
+		"paddock": {900_000, 123_456, 1},
+		"apache":  {60_000, 61_728, 63_456},
+		"echo":    {493_824, 493_824, 493_824},
+	} {
 		for _, v := range rounds {
 			r.add(3, "read", system, []metric{{throughput, "ops/s", v, true}, {serverCPU, "µs/op", 1e6 / v, false}})
 		}
@@ -211,8 +215,8 @@ func TestSummary(t *testing.T) {
 	r.add(ensembleSize, writeDeep.name, "etcd", []metric{{serverCPU, "µs/op", 140, false}})
 	var out strings.Builder
 	r.writeSummary(&out)
-	const want = "| Reads per second, 50 clients | 80,000 | 40,000 | – | 90,000 |\n" +
-		"| CPU time per pipelined write, summed over three servers | – | – | 140 µs | – |\n\n"
+	const want = "| Reads per second, 50 clients | 80,000 | 40,000 | – | 2.00 | 90,000 |\n" +
+		"| CPU time per pipelined write, summed over three servers | – | – | 140 µs | – | – |\n\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}

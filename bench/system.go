@@ -33,11 +33,12 @@ const (
 	echoC          // the same without a log, and only alone
 	etcd
 
-	needsTLS       // only of a scenario: its server must have a TLS port
-	needsProfile   // likewise: its servers must serve Go's profiles
-	needsZones     // likewise: its servers must run in zones
-	needsRehearsal // likewise: its servers warm up with the scenario itself
-	needsLargeHeap // likewise: its data would nearly fill the usual heap of a JVM
+	needsTLS        // only of a scenario: its server must have a TLS port
+	needsProfile    // likewise: its servers must serve Go's profiles
+	needsZones      // likewise: its servers must run in zones
+	needsRehearsal  // likewise: its servers warm up with the scenario itself
+	needsLargeHeap  // likewise: its data would nearly fill the usual heap of a JVM
+	needsManyRounds // likewise: it runs manyRounds times
 )
 
 // A system is a program under test, with the servers of it that are running.

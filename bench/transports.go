@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 )
 
 // selectTransports replaces Apache's Netty results with its NIO results in each published row that NIO wins,
@@ -25,15 +24,16 @@ func (r *results) selectTransports() (nioWins results) {
 	return nioWins
 }
 
-// beats reports whether every round of system a is better than every round of system b.
+// beats reports whether system a is better than system b in at least three quarters of the rounds.
 func (r *row) beats(a, b string) bool {
-	if len(r.rounds[a]) == 0 || len(r.rounds[b]) == 0 {
-		return false
+	ratios := r.ratios(a, b)
+	wins := 0
+	for _, ratio := range ratios {
+		if r.name == throughput && ratio > 1 || r.name != throughput && ratio < 1 {
+			wins++
+		}
 	}
-	if r.name == throughput {
-		return slices.Min(r.rounds[a]) > slices.Max(r.rounds[b])
-	}
-	return slices.Max(r.rounds[a]) < slices.Min(r.rounds[b])
+	return wins > 0 && 4*wins >= 3*len(ratios)
 }
 
 // writeTransports writes the rows that selectTransports returned.

@@ -16,7 +16,8 @@ func TestSelectTransports(t *testing.T) {
 	}{
 		{"Netty is faster", throughput, []float64{30, 40}, []float64{10, 20}, 35, ""},
 		{"NIO is faster", throughput, []float64{10, 20}, []float64{30, 40}, 35, "| 35.0 | 15.0 |"},
-		{"within the scatter", throughput, []float64{10, 30}, []float64{20, 40}, 20, ""},
+		{"within the scatter", throughput, []float64{10, 30}, []float64{40, 20}, 20, ""},
+		{"NIO wins three of four", throughput, []float64{1, 3, 5, 9}, []float64{2, 4, 6, 8}, 5, "| 5.00 | 4.00 |"},
 		{"NIO has lower latency", p99, []float64{30, 40}, []float64{10, 20}, 15, "| 15.0 | 35.0 |"},
 		{"NIO failed", p99, []float64{30, 40}, nil, 35, ""},
 	} {
