@@ -69,7 +69,7 @@ func TestStatusOfAnEnsemble(t *testing.T) {
 			t.Errorf("%s: status %d and %q, want %d and %q", args, got, out, code, pattern)
 		}
 	}
-	want(1, `.* down .*\nserver.\* +unknown .* cannot list the members: pass .*\n`, "--wait=300ms", e.Addr(1))
+	want(1, `.* down .*\nserver.\* +unknown .* cannot list the members: pass .* serving clients\n`, "--wait=300ms", e.Addr(1))
 	e.Start()
 	want(0, `(\S+ +ready .*\n){3}`, "--wait=2m", e.Addr())
 	want(1, `\S+ +ready .*\n(server.\d +unknown .* pass its client address .*\n){2}`, e.Addr(1)) // they share a host
@@ -78,7 +78,7 @@ func TestStatusOfAnEnsemble(t *testing.T) {
 	want(1, `{.*"ready".*\n{"address":"`+e.Addr(2)+`","state":"down",.*\n{.*"ready".*\n`, "--json", e.Addr())
 
 	single := servertest.Start(t, servertest.Options{}).Addr()
-	want(1, `\S+ +ready +standalone +0x0\nserver.\* +unknown .* pass an ensemble member .*\n`, single)
+	want(1, `\S+ +ready +standalone +0x0\nserver.\* +unknown .* pass an ensemble member .* serving clients\n`, single)
 }
 
 // Health checks search both outputs for a mode, so the reason must not name one.

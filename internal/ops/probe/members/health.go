@@ -21,8 +21,12 @@ func Check(ctx context.Context, c words.Client, addrs []string) (rows []words.St
 	list, config, _ := find(ctx, c, addrs, askConfOrZnode) // the rows say why a server does not respond
 	rows = c.Status(ctx, list.Addrs())
 	if config == nil || len(config.Members) == 0 {
-		const advice = "cannot list the members: pass an ensemble member that is serving clients" + orConf
-		return append(rows, unknown("*", advice)), ""
+		advice := "pass an ensemble member that is serving clients"
+		isServingMember := func(s words.Status) bool { return s.State == words.Ready && s.Mode != "standalone" }
+		if slices.ContainsFunc(rows, isServingMember) {
+			advice = "add conf to 4lw.commands.whitelist"
+		}
+		return append(rows, unknown("*", "cannot list the members: "+advice)), ""
 	}
 	for i, m := range list {
 		if m.Addr == "" {
@@ -91,8 +95,8 @@ func markHiddenLeader(ctx context.Context, c words.Client, voters map[int64]*wor
 	}
 }
 
-// fewestFailures returns the fewest voters in up[first:] whose failure leaves the rest of up without a quorum,
-// or len(up) if there are none. first makes it try each set in only one order.
+// fewestFailures returns how many of the voters in up must fail to lose the quorum, or len(up) if they cannot.
+// Only up[first:] may fail, so that the recursion tries each subset once.
 func fewestFailures(config *quorum.Config, up []int64, first int) int {
 	if !config.Quorum(func(id int64) bool { return slices.Contains(up, id) }) {
 		return 0

@@ -38,15 +38,17 @@ func (l List) Addrs() (addrs []string) {
 }
 
 // Find returns the servers at addrs and the other members that they list. If none of them is serving, it returns
-// the members in last, which is its previous result or nil. The note says what to enable, if they do not tell.
+// the members in last, which is its previous result or nil. If they refuse conf, note says how to enable it.
 func Find(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
 	list, config, errs := find(ctx, c, addrs, askConf)
+	knewMembers := slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" })
+	// An empty response is no refusal here: a proxy sends one when its server has stopped.
+	responded := slices.Contains(errs, nil) || slices.Contains(errs, words.ErrNotAllowed)
+	if knewMembers && !responded {
+		return last, ""
+	}
 	if config == nil && slices.ContainsFunc(errs, words.Refused) {
 		note = "To see the ids, and the members that --server does not name, add conf to 4lw.commands.whitelist."
-	}
-	knewMembers := slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" })
-	if knewMembers && note == "" && !slices.Contains(errs, nil) {
-		return last, ""
 	}
 	return list, note
 }
@@ -64,7 +66,7 @@ func askConf(ctx context.Context, c words.Client, addr string) (string, *quorum.
 	return words.Pairs(settings, "\n", "=")["serverId"], config, err
 }
 
-// find also returns the newest membership or nil, and the error of each of addrs.
+// find returns the members, the newest membership or nil, and one error for each of addrs.
 // The list has one entry for each line of that membership.
 func find(ctx context.Context, c words.Client, addrs []string, ask source) (List, *quorum.Config, []error) {
 	ids, configs, errs := make([]string, len(addrs)), make([]*quorum.Config, len(addrs)), make([]error, len(addrs))

@@ -77,6 +77,15 @@ func TestFindRemembersStoppedServers(t *testing.T) {
 	}
 }
 
+func TestFindRemembersServersBehindAProxy(t *testing.T) {
+	last := List{{"1", "a", "a:1"}, {"2", "b", "b:1"}}
+	closes := client(func(_, _ string) string { return "" })
+	list, note := Find(t.Context(), closes, []string{"a:1"}, last)
+	if !slices.Equal(list, last) || note != "" {
+		t.Errorf("got %v, %q", list, note)
+	}
+}
+
 func TestSessions(t *testing.T) {
 	c := client(func(addr, word string) string {
 		if addr == "a:1" {
