@@ -35,7 +35,8 @@ On a terminal, long reasons wrap, and details and advice follow the table.
 With --ensemble, it finds and checks all members. Use this before you restart a
 member. It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
-A leader with leaderServes=no counts as ready, but cannot list the members.
+A leader with leaderServes=no counts as ready. It cannot list the members, so
+pass a follower's address.
 A standalone server fails the check. On a terminal, the last line says how many
 voters can fail, if the members could be listed.
 

@@ -31,16 +31,13 @@ func TestEveryMemberNamesEveryWriter(t *testing.T) {
 		must(t, c.AddAuth(t.Context(), "digest", []byte(credential)))
 		return c
 	}
-	connect := func() map[string]*zk.Client {
-		return map[string]*zk.Client{
-			"digest:leo":  withDigest(e.Leader(), "leo:secret"),
-			"digest:ann":  withDigest(follower, "ann:secret"),
-			"digest:":     withDigest(follower, "secret"), // without a colon, the name is the password
-			"sasl:bob":    servertest.Connect(t, e.Addr(other), zk.WithSASL(zk.DigestMD5("bob", "secret"))),
-			"x509:CN=eve": servertest.Connect(t, e.Addr(observer), zk.WithTLS(ca.Client(ca.Issue("eve")))),
-		}
+	clients := map[string]*zk.Client{
+		"digest:leo":  withDigest(leader, "leo:secret"),
+		"digest:ann":  withDigest(follower, "ann:secret"),
+		"digest:":     withDigest(follower, "secret"), // without a colon, the name is the password
+		"sasl:bob":    servertest.Connect(t, e.Addr(other), zk.WithSASL(zk.DigestMD5("bob", "secret"))),
+		"x509:CN=eve": servertest.Connect(t, e.Addr(observer), zk.WithTLS(ca.Client(ca.Issue("eve")))),
 	}
-	clients := connect()
 	writeAndCheck := func(dir string, members ...int) {
 		t.Helper()
 		for user, c := range clients {
@@ -72,7 +69,7 @@ func TestEveryMemberNamesEveryWriter(t *testing.T) {
 	writeAndCheck("/first-", 1, 2, 3, observer)
 
 	e.Kill(leader)
-	clients = connect()
+	clients["digest:leo"] = withDigest(e.Leader(), "leo:secret") // the other sessions survive the election
 	writeAndCheck("/after-the-election-", follower, other, observer)
 
 	e.Start(leader)

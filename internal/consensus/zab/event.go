@@ -23,7 +23,7 @@ type Entry struct {
 	Zxid   proto.Zxid
 	Data   []byte         // header, record and digest: the bytes of the log and of a proposal
 	Config *quorum.Config // of a reconfig: the membership it brings; nil for all others
-	Writer string         // its client, or ""; not logged, and no decision depends on it
+	Writer string         // the client's address and users, or ""; never in the transaction log
 }
 
 // LinkID names one connection of the quorum port. The driver assigns ids and never reuses

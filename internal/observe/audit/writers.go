@@ -25,7 +25,7 @@ const maxWriters = 1 << 17
 
 var writerSeed = maphash.MakeSeed()
 
-// Due reports whether a write that came through the member via needs a description, and assumes that it gets one.
+// Due reports whether a write needs a description, and marks its session as described. via is the client's server.
 // All sessions are described again each hour, since they may outlive the rotated files.
 func (w *Writers) Due(session, via int64, ids []acl.ID, now time.Duration) bool {
 	if w.sums == nil || now-w.since >= time.Hour || len(w.sums) > maxWriters {

@@ -30,7 +30,7 @@ func (s *Settings) ServerTLS() func(host string) *tls.Config {
 	return s.TLS()
 }
 
-// LocalTLS adapts a result of Settings.TLS to an address that the tool has chosen, and few certificates contain.
+// LocalTLS wraps secure for an address that the tool has chosen, such as 127.0.0.1, which certificates rarely list.
 // If that address is on this machine, the certificate may instead be valid for another name of this machine.
 // cfg is the server's configuration, or nil. Do not use it for an address that the user has given.
 func LocalTLS(secure func(host string) *tls.Config, cfg *config.Config) func(host string) *tls.Config {
