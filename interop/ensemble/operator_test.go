@@ -18,7 +18,10 @@ import (
 	"paddock/internal/test/servertest/process"
 )
 
-const runbookPage = "../../docs/operate/recover-application.md"
+const (
+	runbookPage = "../../docs/operate/recover-application.md"
+	rebuildPage = "../../deploy/rebuild-znodes.md"
+)
 
 // stopTimeout is how long systemd waits by default before it kills a service.
 const stopTimeout = 90 * time.Second
@@ -43,10 +46,10 @@ var (
 	promptLine   = regexp.MustCompile(`^([\w,]+)\$ (.*)`)
 )
 
-// runbookBlocks returns the steps of each code block between a heading of the page and the next heading.
+// runbookBlocks returns the steps of each code block between a heading of either page and the next heading.
 func (o *operator) runbookBlocks(heading string) (blocks [][]runbookStep) {
 	o.t.Helper()
-	_, section, _ := strings.Cut(textOf(o.t, runbookPage), "# "+heading+"\n")
+	_, section, _ := strings.Cut(textOf(o.t, runbookPage)+textOf(o.t, rebuildPage), "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for _, block := range consoleBlock.FindAllStringSubmatch(section, -1) {
 		var steps []runbookStep
@@ -58,7 +61,7 @@ func (o *operator) runbookBlocks(heading string) (blocks [][]runbookStep) {
 		blocks = append(blocks, steps)
 	}
 	if len(slices.Concat(blocks...)) == 0 {
-		o.t.Fatalf("the page has no steps under %q", heading)
+		o.t.Fatalf("the pages have no steps under %q", heading)
 	}
 	return blocks
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// A drill is an accident, followed by the steps under one heading of docs/operate/recover-application.md.
+// A drill is an accident, followed by the steps under one heading of runbookPage or rebuildPage.
 type drill struct {
 	heading  string
 	scenario string
@@ -62,12 +62,15 @@ func TestEveryRunbookHasADrill(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^### (.*)`).FindAllStringSubmatch(textOf(t, runbookPage), -1) {
 		headings = append(headings, m[1])
 	}
+	for _, m := range regexp.MustCompile(`(?m)^##+ (.*)`).FindAllStringSubmatch(textOf(t, rebuildPage), -1) {
+		headings = append(headings, m[1])
+	}
 	for _, d := range drills {
 		drilled = append(drilled, d.heading)
 	}
 	drilled = slices.Compact(drilled)
 	if !slices.Equal(headings, drilled) {
-		t.Errorf("the page has\n%q\nbut the drills follow\n%q", headings, drilled)
+		t.Errorf("the pages have\n%q\nbut the drills follow\n%q", headings, drilled)
 	}
 }
 
