@@ -63,7 +63,7 @@ var (
 // The examples run the program, so they use real sockets, files and time.
 func TestExamples(t *testing.T) {
 	bin := buildProgram(t)
-	elsewhere := slices.Concat(defaultPages, timedPages, buildingPages, []string{recoverPage, applicationsPage})
+	elsewhere := slices.Concat(defaultPages, timedPages, buildingPages, []string{recoverPage, containersPage, applicationsPage})
 	followPages(t, bin, slices.DeleteFunc(pagesWithExamples(t), func(page string) bool { return slices.Contains(elsewhere, page) }))
 	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
 }

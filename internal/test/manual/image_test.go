@@ -18,9 +18,11 @@ import (
 // playInImage plays the remedies for containers on deploy/compose/compose.yaml. The tests in release call it in the
 // network of a private engine that has the image, so the containers have their usual ports.
 func playInImage(t *testing.T) {
-	for heading, play := range disasters {
-		if strings.Contains(casesOfPage(t, recoverPage)[heading], "docker compose") {
-			t.Run(heading, func(t *testing.T) { newImageDrill(t, recoverPage).run(heading, play) })
+	for page, cases := range disasters {
+		for heading, play := range cases {
+			if strings.Contains(casesOfPage(t, page)[heading], "docker compose") {
+				t.Run(heading, func(t *testing.T) { newImageDrill(t, page).run(heading, play) })
+			}
 		}
 	}
 	t.Run("Restore to a point in time", func(t *testing.T) { goBackInImage(newImageDrill(t, recoverPage)) })

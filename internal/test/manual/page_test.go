@@ -13,7 +13,7 @@
 //   - "A$ COMMAND" starts a program on the pseudo-terminal A. "A> INPUT" types into it, and "A>" only reads.
 //   - In docs/operate/recover.md, "zk1,zk2$ COMMAND" runs on each of these hosts, where shell functions stand
 //     in for systemd and Compose. TestRecoveries plays each heading as a case, and then compares every
-//     member with a writer's acknowledged writes.
+//     member with a writer's acknowledged writes. It also plays docs/operate/recover-containers.md.
 //   - TestRemedies does the same for docs/operate/applications.md, and for each row of
 //     docs/operate/troubleshooting.md, whose commands are in testdata/troubleshooting.txt.
 package manual

@@ -7,6 +7,7 @@ package manual
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,12 +18,18 @@ import (
 
 const (
 	recoverPage    = "docs/operate/recover.md"
+	containersPage = "docs/operate/recover-containers.md"
 	productionPage = "docs/operate/production.md"
 )
 
-// disasters has a function for each heading of the page. It brings about what has happened, follows
+// disasters has a function for each heading of each page. It brings about what has happened, follows
 // the page, and marks the writers whose writes the page calls lost.
-var disasters = map[string]func(d *drill, heading string){
+var disasters = map[string]map[string]func(d *drill, heading string){
+	recoverPage:    hostDisasters,
+	containersPage: containerDisasters,
+}
+
+var hostDisasters = map[string]func(d *drill, heading string){
 	"Recover deleted znodes":              deleteZnodes,
 	"Revert a wrong ACL":                  openSubtree,
 	"Roll back a subtree":                 spoilSubtree,
@@ -38,11 +45,14 @@ var disasters = map[string]func(d *drill, heading string){
 	"Keep the data of the survivor":       keepSurvivor,
 	"Keep the data of the repaired site":  keepRepairedSite,
 	"Rehearse or revert a site failover":  takeRehearsalBack,
-	"Wipe a container":                    wipeContainer,
-	"Most volumes are lost":               loseTwoVolumes,
-	"Revert a container recovery":         recoverByMistake,
-	"All volumes are lost":                loseAllVolumes,
-	"Create a new cluster from a backup":  loseInstallation,
+}
+
+var containerDisasters = map[string]func(d *drill, heading string){
+	"Wipe a container":                   wipeContainer,
+	"Most volumes are lost":              loseTwoVolumes,
+	"Revert a container recovery":        recoverByMistake,
+	"All volumes are lost":               loseAllVolumes,
+	"Create a new cluster from a backup": loseInstallation,
 }
 
 // casesOfPage returns the text below each heading. Empty lines before it keep the page's line numbers.
@@ -64,21 +74,29 @@ func casesOfPage(t *testing.T, page string) map[string]string {
 }
 
 func TestEveryRecoveryIsPlayed(t *testing.T) {
-	cases := casesOfPage(t, recoverPage)
-	overview := cases[""]
-	delete(cases, "")
-	if printed, played := slices.Sorted(maps.Keys(cases)), slices.Sorted(maps.Keys(disasters)); !slices.Equal(printed, played) {
-		t.Errorf("the page has the cases\n%q\nbut the test plays\n%q", printed, played)
+	checkRecoveries(t, recoverPage, "")
+	checkRecoveries(t, containersPage, filepath.Base(containersPage))
+}
+
+// checkRecoveries checks the cases of a page. The table in recoverPage links to them with this path.
+func checkRecoveries(t *testing.T, page, linkPath string) {
+	overview := casesOfPage(t, recoverPage)[""]
+	cases := casesOfPage(t, page)
+	if strings.Contains(cases[""], "```") {
+		t.Errorf("%s has commands outside its cases", page)
 	}
-	if strings.Contains(overview, "```") {
-		t.Error("the page has commands outside its cases")
+	delete(cases, "")
+	printed, played := slices.Sorted(maps.Keys(cases)), slices.Sorted(maps.Keys(disasters[page]))
+	if !slices.Equal(printed, played) {
+		t.Errorf("%s has the cases\n%q\nbut the test plays\n%q", page, printed, played)
 	}
 	for heading, text := range cases {
 		steps, err := parse(text)
 		if err != nil || len(steps) == 0 || !strings.Contains(text, "**Lost:**") {
 			t.Errorf("%q must have commands, and say what is lost: %v", heading, err)
 		}
-		if anchor := "(#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ") |"; !strings.Contains(overview, anchor) {
+		anchor := "(" + linkPath + "#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ") |"
+		if !strings.Contains(overview, anchor) {
 			t.Errorf("the table of cases lacks %q", heading)
 		}
 		for _, mark := range regexp.MustCompile(`<!-- (not run|needs): .*`).FindAllString(text, -1) {
@@ -93,11 +111,15 @@ func TestEveryRecoveryIsPlayed(t *testing.T) {
 // each member must have exactly those acknowledged writes that the page does not call lost.
 func TestRecoveries(t *testing.T) {
 	bin := buildProgram(t)
-	for heading, play := range disasters {
-		t.Run(heading, func(t *testing.T) {
-			t.Parallel()
-			newDrill(t, bin).run(heading, play)
-		})
+	for page, cases := range disasters {
+		for heading, play := range cases {
+			t.Run(heading, func(t *testing.T) {
+				t.Parallel()
+				d := newDrill(t, bin)
+				d.page = page
+				d.run(heading, play)
+			})
+		}
 	}
 }
 
