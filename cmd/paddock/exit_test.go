@@ -150,7 +150,7 @@ func TestTimedTwoSignalsAtOnce(t *testing.T) {
 func TestHandOverIsNotNamed(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, paddock("server", "--set", "4lw.commands.whitelist=*"))
-	if out, err := paddock("handover", s.Addr()).CombinedOutput(); err == nil || !strings.Contains(string(out), "4lw.commands.whitelist=*,hand") {
+	if out, err := paddock("handover", s.Addr()).CombinedOutput(); err == nil || !strings.Contains(string(out), "Append hand to 4lw.commands.whitelist") {
 		t.Errorf("%v, %s", err, out)
 	}
 }

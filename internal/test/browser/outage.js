@@ -18,7 +18,7 @@ export const tests = {
     await tab.follow('Ensemble');
     await tab.press('Transfer leadership');
     await tab.press('Transfer');
-    await tab.shows(tab.dialog, '* alone is not enough', '4lw.commands.whitelist=*,hand,tops');
+    await tab.shows(tab.dialog, '* alone is not enough', '4lw.commands.whitelist=conf,cons,diag,dirs,envi,gtmk,hand,');
     await tab.glance('no-hand-over');
     await tab.page.goto('about:blank');
     await Promise.all([other, ...servers].map((program) => program.stop()));

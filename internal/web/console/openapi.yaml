@@ -1038,7 +1038,7 @@ paths:
       operationId: getWhitelistLine
       tags: [ensemble]
       summary: The line for zoo.cfg that allows all four-letter words of the console.
-      description: It keeps `*`, or those of dirs, envi, gtmk, isro, ruok, stat and wchs that a member allows. The console cannot try others.
+      description: It never has `*`. It keeps those of dirs, envi, gtmk, isro, ruok, stat and wchs that a member allows. The console cannot try others.
       responses:
         "200":
           description: The line, and the four-letter words in it.

@@ -40,8 +40,8 @@ func (c Client) HandOver(ctx context.Context, addrs []string) (HandOver, error) 
 		case err == ErrNoAnswer:
 			answer = "no response: this is not paddock, or its version cannot transfer leadership"
 		case err == ErrNotAllowed:
-			answer = "hand" + notAllowed + " List it explicitly in the server's zoo.cfg, " +
-				"as in 4lw.commands.whitelist=*,hand"
+			answer = "hand" + notAllowed + " Append hand to 4lw.commands.whitelist in the server's zoo.cfg " +
+				"(* does not include it), and restart the server"
 		case err == ErrNotServing:
 			answer = err.Error()
 		case err != nil: // asking another server might hand over twice

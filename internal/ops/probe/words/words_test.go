@@ -153,7 +153,8 @@ func TestHandOver(t *testing.T) {
 			"a: " + ErrNotServer.Error() + "\nb: no response: this is not paddock, or its version cannot transfer leadership"},
 		{"not allowed", answers{"a hand": "refused\n", "b hand": "hand" + notAllowed + "\n"},
 			"a: refused\nb: hand is not executed because it is not in the whitelist. " +
-				"List it explicitly in the server's zoo.cfg, as in 4lw.commands.whitelist=*,hand"},
+				"Append hand to 4lw.commands.whitelist in the server's zoo.cfg (* does not include it), " +
+				"and restart the server"},
 	} {
 		testutil.VirtualTime(t, func(t *testing.T) {
 			tt.answers["srvr"] = paddock

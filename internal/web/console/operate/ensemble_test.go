@@ -103,7 +103,7 @@ func TestFiguresSayWhatToSwitchOn(t *testing.T) {
 		c.Get("/api/v1/ensemble").Want(http.StatusOK, "add conf to 4lw", "add mntr to 4lw", `"mode":"leader"`, `"flush_ms":null`)
 		c.Get("/api/v1/load").Want(http.StatusOK, "add tops to 4lw")
 		c.Get("/api/v1/doctor").Want(http.StatusOK, "4lw.commands.whitelist")
-		c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "4lw.commands.whitelist=*,hand")
+		c.Do("POST", "/api/v1/handover", nil).Want(http.StatusConflict, "Append hand to 4lw.commands.whitelist")
 	})
 }
 

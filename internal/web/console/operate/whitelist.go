@@ -21,7 +21,8 @@ var (
 // change nothing. No server tells its whitelist, and a line without ruok would fail the health checks that send it.
 var usualWords = []string{"dirs", "envi", "gtmk", "isro", "ruok", "stat", "wchs"}
 
-// whitelistLine answers with one line for zoo.cfg that gives every page all its words.
+// whitelistLine answers with one line for zoo.cfg that gives every page all its words. It never has *:
+// a server that allows all of usualWords may still refuse others, and so may the other members.
 func (o *Operator) whitelistLine(c *api.Call) error {
 	s := o.of(c.Ensemble)
 	r, err := s.members(c.Context())
@@ -39,10 +40,6 @@ func (o *Operator) whitelistLine(c *api.Call) error {
 	}
 	if paddock {
 		list = append(list, paddockWords...)
-	}
-	if len(allowed) == len(usualWords) { // nobody lists all these, so the whitelist is *
-		list = slices.DeleteFunc(list, func(word string) bool { return word != "tops" }) // with * alone, tops hides names
-		list = append(list, "*")
 	}
 	mayHandOver := paddock && len(r.List) > 1 && !c.ReadOnly
 	if mayHandOver {

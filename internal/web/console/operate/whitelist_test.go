@@ -23,7 +23,12 @@ func advisedWords(c *consoletest.Client) string {
 }
 
 func TestOneLineGivesEveryPageItsWords(t *testing.T) {
-	for before, want := range map[string]string{"srvr,ruok": "conf,cons,diag,hand,hash,mntr,ruok,tops", "*": "*,hand,tops"} {
+	const withUsualWords = "conf,cons,diag,dirs,envi,gtmk,hand,hash,isro,mntr,ruok,stat,tops,wchs"
+	for before, want := range map[string]string{
+		"srvr,ruok":                          "conf,cons,diag,hand,hash,mntr,ruok,tops",
+		"dirs,envi,gtmk,isro,ruok,stat,wchs": withUsualWords,
+		"*":                                  withUsualWords,
+	} {
 		start := func(t *testing.T, whitelist string) *servertest.Ensemble {
 			e := servertest.NewEnsemble(t, "ppp", options(keys{whitelistKey: whitelist}))
 			e.Start()
@@ -55,7 +60,10 @@ func TestOneLineGivesEveryPageItsWords(t *testing.T) {
 
 func TestTheLineForApache(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		for before, want := range map[string]string{"srvr,stat": "conf,cons,dump,hash,mntr,stat,wchc,wchs", "*": "*"} {
+		for before, want := range map[string]string{
+			"srvr,stat": "conf,cons,dump,hash,mntr,stat,wchc,wchs",
+			"*":         "conf,cons,dirs,dump,envi,gtmk,hash,isro,mntr,ruok,stat,wchc,wchs",
+		} {
 			if got := advisedWords(consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{apacheWith(t, before)}})); got != want {
 				t.Errorf("with %s the line has %s, want %s", before, got, want)
 			}

@@ -28,11 +28,12 @@ export async function whitelistNotice(signal) {
   const { line, words } = await call('get', '/api/v1/whitelist', { signal });
   const ifHas = (/** @type {string} */ word, /** @type {string} */ text) => (words.includes(word) ? text : '');
   return notice('info', [
-    h('p', {}, `The console needs four-letter words that are not whitelisted${ifHas('*', ', because * alone is not enough')}. `,
+    h('p', {}, 'The console needs four-letter words that are not whitelisted. ',
+      ifHas('tops', 'A whitelist of * alone is not enough. '),
       'Add this line to each zoo.cfg, and restart one server at a time.'),
     copyable(line, 'line'),
     h('p', { class: 'hint' },
-      !words.includes('*') && 'Keep any other four-letter words you already allow. ',
+      'The line includes common words that any member already allows. Keep any others that you need. ',
       'Anyone who can reach a client port can send these commands.',
       ifHas('tops', ' The tops command shows the names of ACL-protected znodes.'),
       ifHas('dump', ' The dump and wchc commands show the names of ACL-protected znodes.'),
