@@ -109,7 +109,7 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 			if _, usage := errors.AsType[*exitError](err); err != nil && !usage {
 				err = errors.Join(err, lookupErr)
 			}
-			if advice := control.Advice(err); advice != "" {
+			if advice := c.Advice(err); advice != "" {
 				return fmt.Errorf("%w\n%s", err, advice)
 			}
 			return err

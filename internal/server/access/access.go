@@ -66,8 +66,8 @@ var (
 )
 
 // ErrOperatorsOnly is the refusal of Rule.OperatorsOnly.
-var ErrOperatorsOnly = fmt.Errorf("%w: admin.operatorsOnly is set, so this needs an operator's login: "+
-	"add digest:USER:HASH to admin.operators, and log in with digest USER:PASSWORD", ErrRefused)
+var ErrOperatorsOnly = fmt.Errorf("%w: admin.operatorsOnly is set, so this needs a login from admin.operators",
+	ErrRefused)
 
 // IsPublic reports whether a request with that need is the same for every caller.
 func (r Rule) IsPublic(need Need) bool {

@@ -124,7 +124,7 @@ func TestOperatorsOnly(t *testing.T) {
 					q := requestFor(t, name)
 					q.auth = header
 					if closed && refusal != 0 {
-						s.want(q, refusal, "add digest:USER:HASH to admin.operators")
+						s.want(q, refusal, "needs a login from admin.operators")
 					} else {
 						s.want(q, cmp.Or(statusIfAllowed[name], 200), "")
 					}

@@ -169,8 +169,8 @@ func (r *Restore) post(ctx context.Context, a control.Admin, from *past.Files, u
 		return true, refusal
 	default:
 		why := cmp.Or(advice[refusal.Status], refusal.Text)
-		if rights := control.Advice(refusal); control.Unauthorized(refusal) {
-			why = rights
+		if rights := a.Advice(refusal); control.Unauthorized(refusal) {
+			why = rights + ". On Apache ZooKeeper, --auth needs all permissions on /"
 		} else if rights != "" {
 			why += "; " + rights
 		}

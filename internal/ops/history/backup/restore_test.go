@@ -193,7 +193,8 @@ func TestOnlineNeedsRights(t *testing.T) {
 			_, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, RestoreOptions{})
 			return err
 		}
-		wantError(t, restore(addr, "ip"), "403 Forbidden: --auth")
+		wantError(t, restore(addr, "ip"), "403 Forbidden: run the command as root")
+		wantError(t, restore(addr, "digest root:wrong"), "403 Forbidden: wrong password")
 		wantError(t, restore("http://"+addr, "ip"), "nor an https URL")
 		wantError(t, restore(addr+"/elsewhere", "ip"), "not from an admin server; if admin.commandURL")
 		must(t, restore(addr, "digest root:secret"))

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"syscall"
 
 	"paddock/internal/observe/usage"
@@ -77,31 +78,30 @@ func hostPort(u *url.URL) string {
 }
 
 // Advice tells the user of a refused command how to get the right to it, or is "".
-func Advice(err error) string {
-	const asOwner = "run the command as root or as the server's user, on the server's host or in its container"
+func (a Admin) Advice(err error) string {
+	asOwner := "run the command as root or as the server's user, on the server's host or in its container"
 	r, refused := errors.AsType[*Refusal](err)
 	if !refused {
 		return ""
+	}
+	if r.Unproved != nil {
+		asOwner += fmt.Sprintf(" (%v)", r.Unproved)
 	}
 	mayNeedProof := Unauthorized(err) || r.Status == http.StatusServiceUnavailable
 	switch {
 	case mayNeedProof && (errors.Is(r.Unproved, syscall.ENOSPC) || errors.Is(r.Unproved, syscall.EDQUOT)):
 		return fmt.Sprintf("root and the server's user need disk space for one empty file to authenticate (%v): "+
 			"free up disk space and repeat the command, or use --auth", r.Unproved)
-	case Unauthorized(err) && r.Unproved != nil:
-		return fmt.Sprintf("%s; or %s (%v)", adviceOnAuth, asOwner, r.Unproved)
+	case Unauthorized(err) && strings.HasPrefix(a.Authorization, "digest "):
+		return "wrong password, or the user is not in admin.operators: correct --auth, or " + asOwner
 	case Unauthorized(err):
-		return adviceOnAuth + "; or " + asOwner
+		return asOwner + "; or pass --auth digest:USER:PASSWORD for a user in admin.operators"
 	case r.Status == http.StatusServiceUnavailable && r.Unproved != nil:
-		return fmt.Sprintf("if the container image disables this command by default and you have not disabled it "+
-			"yourself, %s (%v)",
-			asOwner, r.Unproved)
+		return "if the container image disables this command by default and you have not disabled it " +
+			"yourself, " + asOwner
 	}
 	return ""
 }
-
-const adviceOnAuth = "--auth must give an identity listed in admin.operators, " +
-	"or one with full access through the client port (unless admin.operatorsOnly is set)"
 
 // Locate returns the admin server of the server with that client address, which must be on this host.
 func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.URL, error) {

@@ -189,8 +189,7 @@ func adminError(err error) error {
 	switch {
 	case control.Unauthorized(err):
 		return api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
-			WithHint("Add the digest credentials of someone in admin.operators. Unless admin.operatorsOnly is set, " +
-				"a user with all permissions on every znode can also do this.")
+			WithHint("Under Credentials, add the login of a user in admin.operators.")
 	case errors.Is(err, control.ErrNotPaddock):
 		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint(hintApache)
 	case refused && refusal.Status == http.StatusNotFound:
