@@ -20,7 +20,7 @@ const (
 	errNotYet     plainError = "it has not responded yet"
 	errSilent     plainError = "it is connected, but unresponsive"
 	errNoAnswer   plainError = "it accepts connections, but does not respond"
-	errHangsUp    plainError = "it closes the connection without responding (check myid, TLS and SASL)"
+	errHangsUp    plainError = "it closes the connection without responding (check myid, port order, TLS and SASL)"
 	errEnded      plainError = "the connection was closed"
 	errNoDialBack plainError = "it does not connect back (it cannot reach this server, its myid is wrong, or the TLS or SASL settings differ)"
 	errTLS        plainError = "TLS handshake"

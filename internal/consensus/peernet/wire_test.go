@@ -201,7 +201,12 @@ func TestABatchEndsAfterSnap(t *testing.T) {
 func TestMalformedPackets(t *testing.T) {
 	const max = 100
 	head := "00000002 0000000000000001"
+	const election = "0000000000000003 0000000f 3132372e302e302e313a3233313133" // server 3 at 127.0.0.1:23113
+	const swapped = "the peer sent an election message to the quorum port: " +
+		"check the order of the ports in the server.N lines of both servers"
 	for _, c := range []struct{ name, hex, err string }{
+		{"election message", "ffffffffffff0000" + election, swapped},
+		{"election message with multiAddress", "ffffffffffff0001" + election, swapped},
 		{"data length -2", head + "fffffffe", "a packet of type 2 with -2 bytes of data; at most 100 are accepted"},
 		{"data too long", head + "00000065", "a packet of type 2 with 101 bytes of data; at most 100 are accepted"},
 		{"data of 2 GiB", head + "7fffffff", "a packet of type 2 with 2147483647 bytes of data; at most 100 are accepted"},
