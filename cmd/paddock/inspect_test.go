@@ -172,7 +172,7 @@ func TestFormsOfASource(t *testing.T) {
 
 func TestPrintUpToDamage(t *testing.T) {
 	log, snapshot := copyOf(t, allTypes)+"log.1", copyOf(t, recorded+"snapshot-plain/data")+"snapshot.36"
-	runTool(t, "snapshot print", "", log).want("path", "", "magic number")
+	runTool(t, "snapshot print", "", log).want("path", "", "is a transaction log")
 	editFile(t, log, wrongData)
 	runTool(t, "log print", "zxid=0x14..", log).want("zxid", "0x14 0x15", "damaged at offset")
 	editFile(t, snapshot, halve)
@@ -242,7 +242,14 @@ func TestCompareSources(t *testing.T) {
 
 func TestAnotherKindOfFile(t *testing.T) {
 	dir := copyOf(t, rolled)
+	must(t, os.WriteFile(dir+"notes", []byte("neither a log nor a snapshot"), 0o600))
+	want := map[string]string{
+		"snapshot.d": "snapshot.d is a snapshot, not a transaction log: use paddock snapshot",
+		"log.1":      "log.1 is a transaction log, not a snapshot: use paddock log",
+		"notes":      "it may be another kind of file",
+	}
 	for file, commands := range map[string][]string{
+		"notes":      {"log print", "snapshot print"},
 		"snapshot.d": {"log print", "log verify", "log chop", "log repair"},
 		"log.1":      {"snapshot print", "snapshot verify", "snapshot chop"},
 	} {
@@ -253,7 +260,7 @@ func TestAnotherKindOfFile(t *testing.T) {
 			}
 			r := runTool(t, command, flags, dir+file)
 			said := fmt.Sprint(r.stdout, r.err)
-			if r.err == nil || !strings.Contains(said, "another kind of file") || strings.Contains(said, "be wiped") {
+			if r.err == nil || !strings.Contains(said, want[file]) || strings.Contains(said, "be wiped") {
 				t.Errorf("%s %s: %s", command, file, said)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
 	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
@@ -21,11 +20,17 @@ var ErrDamaged = errors.New("the files are damaged")
 // AdviseOnKind replaces the advice to repair or wipe if a file has the wrong magic number.
 // Most often the file is intact, and the command is the wrong one.
 func AdviseOnKind(err error) error {
-	if e, ok := errors.AsType[*storage.CorruptError](err); ok && strings.HasPrefix(e.What, "magic number") {
-		e.Hint = "it may be another kind of file: paddock log reads logs, and paddock snapshot reads snapshots"
-		return e // the text of a wrapper has the old advice
+	e, ok := errors.AsType[*storage.CorruptError](err)
+	switch {
+	case !ok || e.Magic == "":
+		return err
+	case e.IsSnapshot():
+		return fmt.Errorf("%s is a snapshot, not a transaction log: use paddock snapshot", e.File)
+	case e.IsLog():
+		return fmt.Errorf("%s is a transaction log, not a snapshot: use paddock log", e.File)
 	}
-	return err
+	e.Hint = "it may be another kind of file: paddock log reads logs, and paddock snapshot reads snapshots"
+	return e // the text of a wrapper has the old advice
 }
 
 // Op prints the fields in first, and then an operation of a log.

@@ -14,7 +14,14 @@ type CorruptError struct {
 	What   string
 	Hint   string // what the operator can do
 	Err    error  // the cause, if there is one
+	Magic  string // the file's magic number, if that is what is wrong
 }
+
+// IsLog reports whether a transaction log was read as a snapshot.
+func (e *CorruptError) IsLog() bool { return e.Magic == logMagic }
+
+// IsSnapshot reports whether an uncompressed snapshot was read as a transaction log.
+func (e *CorruptError) IsSnapshot() bool { return e.Magic == snapMagic }
 
 func (e *CorruptError) Error() string {
 	s := fmt.Sprintf("%s: damaged at offset %d: %s", e.File, e.Offset, e.What)

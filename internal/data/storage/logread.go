@@ -173,7 +173,8 @@ func (r *logReader) header() (bool, error) {
 		r.end.Torn = "the file is nothing but zeros"
 		return false, nil
 	case string(head[:4]) != logMagic:
-		return false, r.corrupt(0, nil, "magic number %x is not that of a log (%x)", head[:4], logMagic)
+		what := fmt.Sprintf("magic number %x is not that of a log (%x)", head[:4], logMagic)
+		return false, &CorruptError{File: r.path, What: what, Hint: hintDamage, Magic: string(head[:4])}
 	}
 	r.scan.skip(logHeaderSize) // version and dbid are not checked by Apache either
 	r.end.Offset = logHeaderSize

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/adler32"
 	"io"
 	"strconv"
@@ -68,7 +69,8 @@ func (r *snapReader) header() error {
 	}
 	if string(b[:4]) != snapMagic {
 		r.scan.pos = 0
-		return r.corrupt(nil, "magic number %x is not that of a snapshot (%x)", b[:4], snapMagic)
+		what := fmt.Sprintf("magic number %x is not that of a snapshot (%x)", b[:4], snapMagic)
+		return &CorruptError{File: r.name, Offset: r.scan.offset(), What: what, Hint: r.hint, Magic: string(b[:4])}
 	}
 	return nil // version and dbid are not checked by Apache either
 }
