@@ -37,7 +37,12 @@ func explainLookup(defaultErr, lookupErr error, advice string) error {
 	if !ok {
 		return errors.Join(defaultErr, lookupErr)
 	}
-	lines := append([]string{"cannot find the data directory of a running server"}, notFound.Details...)
+	summary := "cannot find the data directory of a running server"
+	if notFound.Denied { // naming that server's configuration file would fail too
+		summary = "cannot read the files of the local server"
+		advice = "To use a different server, pass --from."
+	}
+	lines := append([]string{summary}, notFound.Details...)
 	problem := strings.Join(lines, "\n  ")
 	if defaultErr != nil {
 		return fmt.Errorf("%s\n  %w\n%s", problem, defaultErr, advice)

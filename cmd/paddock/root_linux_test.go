@@ -20,6 +20,7 @@ const serversUser = 54321
 type sharedHost struct {
 	*testing.T
 	dir string
+	env []string // added to the environment of commands
 }
 
 func newSharedHost(t *testing.T) sharedHost {
@@ -31,7 +32,7 @@ func newSharedHost(t *testing.T) sharedHost {
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	must(t, os.Chmod(dir, 0o755))
-	h := sharedHost{t, dir}
+	h := sharedHost{T: t, dir: dir}
 	must(t, os.CopyFS(h.path("home/data"), os.DirFS("../../internal/data/storage/testdata/rolled-standalone/data")))
 	keys := "dataDir=" + h.path("home/out/new") + "\nclientPort=2181\n"
 	must(t, os.WriteFile(h.path("home/zoo.cfg"), []byte(keys), 0o644))
@@ -51,6 +52,7 @@ func (h sharedHost) giveAll(dir string, uid int) {
 func (h sharedHost) run(uid uint32, line string, status int, text string) {
 	h.Helper()
 	cmd := paddock(strings.Fields(line)...)
+	cmd.Env = append(cmd.Environ(), h.env...)
 	program, err := os.Open(cmd.Path)
 	must(h, err)
 	defer program.Close()
@@ -107,6 +109,17 @@ func TestBackupToRootsDirectory(t *testing.T) {
 	h := newSharedHost(t)
 	must(t, os.Mkdir(h.path("backup"), 0o755))
 	h.run(serversUser, "backup --from data --uncommitted ../backup", 1, "make ../backup writable for this user")
+}
+
+func TestLookupAsAnotherUser(t *testing.T) {
+	h := newSharedHost(t)
+	must(t, os.MkdirAll(h.path("etc/zookeeper"), 0o755))
+	must(t, os.WriteFile(h.path("etc/zookeeper/zoo.cfg"), []byte("dataDir="+h.path("home/data")), 0o644))
+	must(t, os.Chmod(h.path("home/data"), 0o700))
+	h.env = []string{etcVariable + "=" + h.path("etc"), "HOME=" + h.path("other")}
+	h.run(serversUser+1, "history /", 2, "cannot read the files of the local server\n")
+	h.run(serversUser+1, "history /", 2,
+		"permission denied; run the command as root or the server's user\nTo use a different server, pass --from.\n")
 }
 
 func TestRootLeavesNoTrapInAGroupsTarget(t *testing.T) {

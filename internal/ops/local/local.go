@@ -30,6 +30,7 @@ var ErrSeveral = errors.New("found several local servers")
 // A NotFoundError means that no running server was found.
 type NotFoundError struct {
 	Details []string // one line for each installation that is unreadable or stopped
+	Denied  bool     // the caller lacks the permission to read one of them
 }
 
 func (e *NotFoundError) Error() string {
@@ -87,7 +88,8 @@ func Find(etc, program string) (*Server, error) {
 		sameData := func(other *Server) bool { return config.SameFile(s.DataDir, other.DataDir) }
 		switch {
 		case errors.Is(err, fs.ErrPermission): // it may be running
-			candidates = append(candidates, fmt.Sprintf("%s: %v; run the command as the server's user", s.Source, err))
+			candidates = append(candidates,
+				fmt.Sprintf("%s: %v; run the command as root or the server's user", s.Source, err))
 		case err != nil:
 			stopped = append(stopped, fmt.Sprintf("%s: %v", s.Source, err))
 		case !slices.ContainsFunc(running, sameData):
@@ -101,7 +103,7 @@ func Find(etc, program string) (*Server, error) {
 	case len(running) == 1:
 		return running[0], nil
 	}
-	return nil, &NotFoundError{Details: slices.Concat(candidates, stopped)}
+	return nil, &NotFoundError{Details: slices.Concat(candidates, stopped), Denied: len(candidates) > 0}
 }
 
 // OtherSources returns the zoo.cfg of each installation, running or not, that has data in another directory than dir.
