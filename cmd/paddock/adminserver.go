@@ -4,10 +4,12 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 
 	"paddock/internal/config"
 	"paddock/internal/server"
+	"paddock/internal/sys/sock"
 	"paddock/internal/web/adminhttp"
 )
 
@@ -27,6 +29,10 @@ func startAdminServer(s *server.Server, cfg *config.Config, log *slog.Logger, le
 		log.Warn("the admin server is not started", "err", errors.Join(err, second))
 		return "", func() {}
 	}
-	log.Warn("the admin server is not started", "err", err, "url_for_root_and_the_servers_user", web.URL())
+	if errors.Is(err, sock.ErrAddrInUse) {
+		err = fmt.Errorf("%w; change admin.serverPort", err)
+	}
+	log.Warn("the admin server is not started on its configured port; only root and the server's user can use it",
+		"err", err, "url_for_root_and_the_servers_user", web.URL())
 	return "", web.Close
 }
