@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -99,6 +100,10 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 			continue // nobody holds it, and a claim would create it
 		}
 		unlock, err := claim(dir)
+		if errors.Is(err, dirlock.ErrInUse) {
+			return r, fmt.Errorf("%w. If it is a server, stop it and move its %s away, or restore online with --admin",
+				err, versionDir)
+		}
 		if err != nil {
 			return r, err
 		}
