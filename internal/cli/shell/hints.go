@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -94,6 +95,10 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 		hint = fmt.Sprintf("`deleteall %s` deletes the znode and all below it. With -n it only lists them.", asWord(e.Path))
 	case zk.ErrNoAuth:
 		hint = permissionHint(cmd, e)
+	case zk.ErrInvalidACL:
+		if slices.ContainsFunc(a.words, hasAuthScheme) && len(s.login.As(s.added...).Digests()) == 0 {
+			hint = "The scheme auth needs a login. " + loginHint
+		}
 	case zk.ErrBadVersion:
 		hint = versionHint(cmd, e.Path)
 	case zk.ErrBadArguments:
@@ -113,6 +118,9 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 	}
 	return hintError{err, hint}
 }
+
+// hasAuthScheme reports whether word is an ACL with an entry such as auth::cdrwa.
+func hasAuthScheme(word string) bool { return strings.Contains(","+word, ",auth:") }
 
 // probeTime bounds the reads that find out which part of a path is missing.
 const probeTime = 2 * time.Second
