@@ -17,7 +17,7 @@ func historiesCommand() *cobra.Command {
 	var remove string
 	var dryRun, json bool
 	cmd := &cobra.Command{
-		Use:   "histories DIR|s3://BUCKET/PREFIX [--remove HISTORY]",
+		Use:   "histories DIR|s3://BUCKET/PREFIX [--remove SERIES]",
 		Short: "list or remove backup series",
 		Long: `List the backup series (one per ensemble) in a destination. Inactive series never expire.
 --remove permanently deletes a series, unless it is the only one.
@@ -54,7 +54,7 @@ The exit status is 1 if the command fails or refuses, and 2 for a usage error.`,
 			return output.Histories(out, json, all)
 		},
 	}
-	cmd.Flags().StringVar(&remove, "remove", "", "delete the backup series with the full name `HISTORY`")
+	cmd.Flags().StringVar(&remove, "remove", "", "delete the backup series with the full name `SERIES`")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "with --remove: only print the chains to delete")
 	cmd.Flags().BoolVar(&json, "json", false, "print one JSON object per line")
 	return cmd

@@ -25,7 +25,7 @@ it has no zone), an age (90m), or now. 0x1f^ means just before that transaction.
 // fromFlag adds the flag that says where the snapshots and logs are.
 func fromFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
-		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@HISTORY, archives, - or an admin server snapshot")
+		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@SERIES, archives, - or an admin server snapshot")
 }
 
 // localFromFlag is like fromFlag, but hides the default path in help: the command first looks for a local server.

@@ -111,7 +111,8 @@ func (w *writeFlags) define(cmd *cobra.Command) {
 	f.BoolVar(&w.json, "json", false, "print the report as JSON")
 	f.BoolVar(&w.options.NoVersions, "no-versions", false, "do not raise data and ACL versions")
 	f.BoolVar(&w.options.NoCounters, "no-counters", false, "do not raise sequence counters; repeated sequence numbers can lose data")
-	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false, "confirm that clients with this login are stopped, to restore high counters without --auth digest")
+	f.BoolVar(&w.options.ClientsStopped, "clients-stopped", false,
+		"restore high sequence counters with a shared login; stop the other clients that use it first")
 	f.IntVar(&w.options.MaxRaise, "max-raise", subtree.DefaultMaxRaise, "refuse to raise a version or a counter by more than `N`")
 	f.IntVar(&w.options.MaxRequest, "max-request", 0,
 		"maximum `BYTES` per transaction; must be below jute.maxbuffer (default: from zoo.cfg, or else 1000000)")

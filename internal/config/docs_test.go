@@ -48,8 +48,6 @@ var chapters = []struct {
 	{"More keys for every server", "These keys work on a standalone server and in an ensemble.", []fate{honoured}},
 	{"More keys for ensembles", "A standalone server ignores the keys for ensembles and lists those that you set in one warning.\n" +
 		"A *learner* is a follower or an observer.", []fate{ensemble}},
-	{"Keys without effect", "The server names those that you set in a warning. The tables say what they mean on Apache's server.",
-		[]fate{notYet, noEffect}},
 }
 
 // document renders the introduction and the table.
@@ -72,6 +70,7 @@ func document(t *testing.T) string {
 			}
 		}
 	}
+	writeIgnoredKeys(&b)
 	b.WriteString("\n### Names from Apache's guide\n\n" +
 		"Apache's administrator's guide lists some keys under names that have no effect on either server.\n\n" +
 		"| name in the guide | real name |\n|---|---|\n")
@@ -86,6 +85,27 @@ func document(t *testing.T) string {
 	return b.String()
 }
 
+func writeIgnoredKeys(b *strings.Builder) {
+	b.WriteString("\n## Keys without effect\n\n" +
+		"If you set one of these keys, the server logs a warning with the reason.\n" +
+		"It cannot read TTLs in the encoding of ZooKeeper 3.5.3 (`emulate353TTLNodes`).\n" +
+		"Use `paddock top` instead of `pathStats.enabled`.\n\n")
+	for _, s := range table() {
+		if s.fate != notYet && s.fate != noEffect {
+			continue
+		}
+		var keys []string
+		for _, r := range s.rows {
+			key := code(r.key)
+			if r.pattern() {
+				key = "Any other " + key
+			}
+			keys = append(keys, key)
+		}
+		fmt.Fprintf(b, "- %s\n", strings.Join(keys, ", "))
+	}
+}
+
 const tableHead = "| key | values | default | meaning |\n|---|---|---|---|\n"
 
 func writeSection(b *strings.Builder, s section) {
@@ -93,15 +113,6 @@ func writeSection(b *strings.Builder, s section) {
 		return // its table would be empty
 	}
 	fmt.Fprintf(b, "\n### %s\n\n", s.title)
-	if s.why != "" {
-		fmt.Fprintf(b, "%s%s.\n\n", strings.ToUpper(s.why[:1]), s.why[1:])
-	}
-	if s.rows[0].doc == "" {
-		for _, r := range s.rows {
-			fmt.Fprintf(b, "- `%s`\n", r.key)
-		}
-		return
-	}
 	b.WriteString(tableHead)
 	var twins []string
 	for _, r := range s.rows {
@@ -123,9 +134,19 @@ func likeClientKey(r row) bool {
 	return ok && twin != nil && twin.def == r.def && twin.doc == r.doc
 }
 
+// effectiveDefaults describe what the server does if a key is not set, where that differs from the row's default.
+var effectiveDefaults = map[string]string{
+	"snapCount":                     "about 400,000",
+	"admin.rateLimiterIntervalInMS": "300 for snapshots, 0 for restores",
+}
+
 func writeRow(b *strings.Builder, r row) {
+	def, ok := effectiveDefaults[r.key]
+	if !ok {
+		def = code(r.def)
+	}
 	meaning := strings.ReplaceAll(r.doc, "|", `\|`)
-	fmt.Fprintf(b, "| `%s`%s | %s | %s | %s |\n", r.key, spellingNote(r), valueNote(r), code(r.def), meaning)
+	fmt.Fprintf(b, "| `%s`%s | %s | %s | %s |\n", r.key, spellingNote(r), valueNote(r), def, meaning)
 }
 
 func spellingNote(r row) string {

@@ -15,7 +15,7 @@ import (
 
 // A section is a group of rows that share a heading, a fate and the reason for it.
 type section struct {
-	title string
+	title string // "" for ignored keys, which the manual only lists
 	fate  fate
 	why   string // for rows that give no reason of their own
 	rows  []row
@@ -141,13 +141,15 @@ func standaloneTable() []section {
 		{title: "Storage", rows: []row{
 			{key: "snapCount", kind: number, def: "100000", lo: 2, raise: true, bind: func(c *Config) any { return &c.SnapCount },
 				doc: "Transactions between [snapshots](../data/storage.md#snapshots). " +
-					"Unless this or `snapSizeLimitInKb` is set, the interval is roughly 400,000."},
+					"If `snapSizeLimitInKb` is set, the default is 100000."},
 			{key: "snapSizeLimitInKb", kind: size, unit: kib, def: "4194304", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.SnapSizeLimit },
 				doc: "KiB of log between snapshots; 0 or less is off."},
 			{key: "txnLogSizeLimitInKb", kind: size, unit: kib, def: "-1", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.TxnLogSizeLimit },
 				doc: "KiB after which a log file is rolled; 0 or less is off."},
 			{key: "preAllocSize", kind: size, unit: kib, def: "65536", lo: 0, hi: largestK, bind: func(c *Config) any { return &c.PreAllocSize },
-				doc: "Maximum KiB of zeros [preallocated in the log](../data/storage.md#files); 0 is off. Use 0 on copy-on-write file systems (btrfs, ZFS), where the zeros only double the writes."},
+				doc: "Maximum KiB of zeros [preallocated in the log](../data/storage.md#files); 0 is off. " +
+					"The server uses at most 2 MiB. " +
+					"Use 0 on copy-on-write file systems (btrfs, ZFS), where the zeros only double the writes."},
 			{key: "forceSync", kind: yesNo, def: "yes", bind: func(c *Config) any { return &c.ForceSync },
 				doc: "`no` acknowledges writes before they are on disk. A power failure then loses them."},
 			{key: "fsync.warningthresholdms", kind: span, unit: ms, spell: bareAlso, def: "1000", bind: func(c *Config) any { return &c.FsyncWarning },

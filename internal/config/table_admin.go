@@ -146,7 +146,7 @@ func adminTable() []section {
 			doc: "Additional hostnames allowed in [`Host` and `Origin`](admin-server.md#browsers), also for the exporter. paddock only."},
 		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",
 			bind: func(c *Config) any { return &c.Admin.Interval },
-			doc:  "Minimum time between two restores, and between two snapshots. If it is not set, the interval is 300 ms for snapshots and 0 for restores."},
+			doc:  "Minimum time between two restores, and between two snapshots, in ms."},
 		{key: "admin.snapshot.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Snapshot },
 			doc: "Allow the command `snapshot`."},
 		{key: "admin.restore.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.Admin.Restore },

@@ -96,8 +96,8 @@ func metricsTable() []section {
 	}
 	return []section{
 		{title: "Metrics", rows: rows},
-		{title: "Java's metrics providers", fate: noEffect, why: "the exporter has no such setting", rows: []row{
-			{key: "metricsProvider.*", spell: fileOnly, doc: "Any other key, such as `numWorkerThreads` or `maxQueueSize`."},
+		{fate: noEffect, why: "the exporter has no such setting", rows: []row{
+			{key: "metricsProvider.*", spell: fileOnly},
 		}},
 	}
 }

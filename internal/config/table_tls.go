@@ -21,7 +21,7 @@ func storesTable() []section {
 			row{key: "sslQuorumReloadCertFiles", kind: boolean, spell: fileOnly, def: "false",
 				bind: func(c *Config) any { return &c.QuorumTLS.Reload },
 				doc:  "Reload the key store and trust store when their files change."})},
-		{title: "Java's TLS classes", fate: noEffect, why: "TLS comes from Go's standard library", rows: silent(
+		{fate: noEffect, why: "TLS comes from Go's standard library", rows: silent(
 			"ssl.sslProvider", "ssl.context.supplier.class", "ssl.quorum.sslProvider", "ssl.quorum.context.supplier.class")},
 	}
 }

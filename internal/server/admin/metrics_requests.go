@@ -39,7 +39,7 @@ func (a *Admin) clientMetrics() []Metric {
 		counter("request_throttle_wait_count", m.ThrottleWaits.Load(), "requests that waited at the throttle"),
 		tails("request_throttle_queue_time_ms", "a wait at the throttle", &m.ThrottleTime),
 		counter("stale_requests", m.StaleRequests.Load(), "requests that the throttle found stale"),
-		counter("stale_requests_dropped", m.StaleRequests.Load(), "stale requests dropped, which all are"),
+		counter("stale_requests_dropped", m.StaleRequests.Load(), "stale requests dropped"),
 		counter("stale_replies", m.StaleReplies.Load(), "writes applied after their connection had closed"),
 	}
 }
