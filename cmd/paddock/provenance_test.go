@@ -75,7 +75,7 @@ func TestHistoryOfATargetIsNamed(t *testing.T) {
 	}
 	s.stop()
 	wantPast(t, to, "restore --to "+t.TempDir(), 1, "paddock: * holds 2 histories of different ensembles:",
-		"  history=000001-* begun=* last_run=* last=0x6 chains=1 bytes=*", "  history=000002-*", "name one, as in --from "+to+"@HISTORY")
+		"  history=000001-* begun=* last_run=* last=0x6 chains=1 bytes=*", "  history=000002-*", "name one, as in --from "+to+"@SERIES")
 	wantPast(t, to+"@1", "restore --to "+t.TempDir(), 0, "restored=0x6 *")
 	wantPast(t, to+"@2", "backup verify", 0, "chain=*/000002-*", "first=*", "status=ok *")
 }

@@ -23,7 +23,7 @@ func IsTarget(name string) bool {
 	})
 }
 
-// In reports whether name is a target, or DESTINATION@HISTORY.
+// In reports whether name is a target, or DESTINATION@SERIES.
 func In(name string) bool {
 	if _, err := os.Stat(name); err != nil {
 		name, _ = cutHistory(name)
@@ -33,7 +33,7 @@ func In(name string) bool {
 
 var chainNumber = regexp.MustCompile(`^\d{1,6}$`)
 
-// cutHistory splits DESTINATION@HISTORY. HISTORY is the name or the number of a chain, and "" for any other name.
+// cutHistory splits DESTINATION@SERIES. SERIES is the name or the number of a chain, and "" for any other name.
 func cutHistory(name string) (target, history string) {
 	i := strings.LastIndexByte(name, '@')
 	if history = name[i+1:]; i > 0 && (chainName.MatchString(history) || chainNumber.MatchString(history)) {
@@ -42,7 +42,7 @@ func cutHistory(name string) (target, history string) {
 	return name, ""
 }
 
-// CheckNoHistory refuses DESTINATION@HISTORY as the name of a whole target. A backup into a new place of that
+// CheckNoHistory refuses DESTINATION@SERIES as the name of a whole target. A backup into a new place of that
 // name would hide the history, and a restore would then read the wrong ensemble's data.
 func CheckNoHistory(ctx context.Context, name string) error {
 	if _, history := cutHistory(name); history == "" {
@@ -80,12 +80,12 @@ func (s *Source) connect(ctx context.Context) error {
 	return err
 }
 
-// ErrSeveralHistories means that a source must be named as DESTINATION@HISTORY.
+// ErrSeveralHistories means that a source must be named as DESTINATION@SERIES.
 var ErrSeveralHistories = errors.New("histories of different ensembles")
 
 // several lists the histories of t. The newest would be a guess: it may be that of an empty replacement, or of a copy.
 func (t *target) several() error {
-	return fmt.Errorf("%s holds %d %w:%s\nname one, as in --from %s@HISTORY",
+	return fmt.Errorf("%s holds %d %w:%s\nname one, as in --from %s@SERIES",
 		t.top, len(t.histories), ErrSeveralHistories, describe(t.histories), strings.TrimSuffix(t.top.String(), "/"))
 }
 

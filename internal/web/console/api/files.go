@@ -31,7 +31,7 @@ func (e *Ensemble) OpenFiles(ctx context.Context) (*past.Files, error) {
 	e.once.Do(func() { e.chains.Name = e.From })
 	files, err := e.chains.Open(ctx, past.Moment{}, past.Moment{})
 	if errors.Is(err, chains.ErrSeveralHistories) {
-		return nil, noHistory("%v", err).WithHint("Start the console with --from DESTINATION@HISTORY.")
+		return nil, noHistory("%v", err).WithHint("Start the console with --from DESTINATION@SERIES.")
 	}
 	return files, err
 }
