@@ -32,7 +32,7 @@ func startAdminServer(s *server.Server, cfg *config.Config, log *slog.Logger, le
 	if errors.Is(err, sock.ErrAddrInUse) {
 		err = fmt.Errorf("%w; change admin.serverPort", err)
 	}
-	log.Warn("the admin server is not started on its configured port; only root and the server's user can use it",
+	log.Warn("the admin server is not started on its configured port, but has a fallback for root and the server's user",
 		"err", err, "url_for_root_and_the_servers_user", web.URL())
 	return "", web.Close
 }

@@ -16,6 +16,6 @@ func TestAdminPortInUse(t *testing.T) {
 	cmd := paddock("server", "--data-dir", t.TempDir(), "--port", "0", "--set", "preAllocSize=0",
 		"--set", fmt.Sprint("admin.serverPort=", taken.Addr().(*net.TCPAddr).Port))
 	_, log := startLogged(t, cmd, "msg=serving")
-	log.Await(t, "the admin server is not started on its configured port; only root and the server's user can use it")
+	log.Await(t, "the admin server is not started on its configured port, but has a fallback")
 	log.Await(t, "; change admin.serverPort")
 }

@@ -244,8 +244,8 @@ func TestAnotherKindOfFile(t *testing.T) {
 	dir := copyOf(t, rolled)
 	must(t, os.WriteFile(dir+"notes", []byte("neither a log nor a snapshot"), 0o600))
 	want := map[string]string{
-		"snapshot.d": "snapshot.d is a snapshot, not a transaction log: use paddock snapshot",
-		"log.1":      "log.1 is a transaction log, not a snapshot: use paddock log",
+		"snapshot.d": "snapshot.d is a snapshot, not a transaction log: use paddock snapshot print",
+		"log.1":      "log.1 is a transaction log, not a snapshot: use paddock log print",
 		"notes":      "it may be another kind of file",
 	}
 	for file, commands := range map[string][]string{

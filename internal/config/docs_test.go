@@ -87,7 +87,7 @@ func document(t *testing.T) string {
 
 func writeIgnoredKeys(b *strings.Builder) {
 	b.WriteString("\n## Keys without effect\n\n" +
-		"If you set one of these keys, the server logs a warning with the reason.\n" +
+		"If one of these keys asks for behaviour that paddock lacks, the server logs a warning.\n" +
 		"It cannot read TTLs in the encoding of ZooKeeper 3.5.3 (`emulate353TTLNodes`).\n" +
 		"Use `paddock top` instead of `pathStats.enabled`.\n\n")
 	for _, s := range table() {

@@ -25,9 +25,9 @@ func AdviseOnKind(err error) error {
 	case !ok || e.Magic == "":
 		return err
 	case e.IsSnapshot():
-		return fmt.Errorf("%s is a snapshot, not a transaction log: use paddock snapshot", e.File)
+		return fmt.Errorf("%s is a snapshot, not a transaction log: use paddock snapshot print", e.File)
 	case e.IsLog():
-		return fmt.Errorf("%s is a transaction log, not a snapshot: use paddock log", e.File)
+		return fmt.Errorf("%s is a transaction log, not a snapshot: use paddock log print", e.File)
 	}
 	e.Hint = "it may be another kind of file: paddock log reads logs, and paddock snapshot reads snapshots"
 	return e // the text of a wrapper has the old advice

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +31,8 @@ const (
 	quoteHint = "Put a value with spaces between single quotes, as in 'hello world'."
 	aclHint   = "An ACL looks like world:anyone:r,ip:10.0.0.0/8:cdrwa. For a password, run `addauth digest USER:PASSWORD` and use the ACL auth::cdrwa."
 	loginHint = "Log in with `addauth digest USER:PASSWORD`, or with -auth digest:USER:PASSWORD before the command."
+
+	programHint = "Put -- between the path and the program, as in /locks/a -- echo hi."
 )
 
 // codeHints are the remedies that do not depend on the command.
@@ -96,7 +97,7 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 	case zk.ErrNoAuth:
 		hint = permissionHint(cmd, e)
 	case zk.ErrInvalidACL:
-		if slices.ContainsFunc(a.words, hasAuthScheme) && len(s.login.As(s.added...).Digests()) == 0 {
+		if endsWithAuthACL(a.words) && len(s.login.As(s.added...).Digests()) == 0 {
 			hint = "The scheme auth needs a login. " + loginHint
 		}
 	case zk.ErrBadVersion:
@@ -119,8 +120,10 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 	return hintError{err, hint}
 }
 
-// hasAuthScheme reports whether word is an ACL with an entry such as auth::cdrwa.
-func hasAuthScheme(word string) bool { return strings.Contains(","+word, ",auth:") }
+// endsWithAuthACL reports whether the last word is an ACL with an entry such as auth::cdrwa.
+func endsWithAuthACL(words []string) bool {
+	return len(words) > 0 && strings.Contains(","+words[len(words)-1], ",auth:")
+}
 
 // probeTime bounds the reads that find out which part of a path is missing.
 const probeTime = 2 * time.Second

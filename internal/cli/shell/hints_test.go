@@ -62,6 +62,8 @@ func TestHints(t *testing.T) {
 			"create /b x ip:::1:r,auth::cdrwa":  "The scheme auth needs a login",
 			"setAcl /a ip:x:r":                  "An ACL looks like",
 			"-auth digest:a:b setAcl /a auth::r,ip:x:r": "An ACL looks like",
+			"lock /a ls -l":            "Put -- between the path and the program",
+			"create /c auth:x ip:x:r":  "An ACL looks like",
 			"lock /a echo hi":          "Put -- between the path and the program",
 			"setAcl /a world:anyone:x": "An ACL looks like",
 			"get /closed":              "Log in with",

@@ -37,7 +37,7 @@ func (e statusError) Unwrap() error { return e.err }
 // checkProgram finds the mistakes that would otherwise show only after the wait.
 func checkProgram(a *arguments) error {
 	if a.beforeDashes != 1 {
-		return hintError{errUsage, "Put -- between the path and the program, as in /locks/a -- echo hi."}
+		return hintError{errUsage, programHint}
 	}
 	if err := zk.CheckPath(a.word(0)); err != nil {
 		return err

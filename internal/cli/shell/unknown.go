@@ -75,13 +75,16 @@ func (s *shell) unknownCommand(name string) error {
 // answerOption answers an option that cmd does not take: with help if it asks for that, and otherwise
 // with an error. alone says that the command has no other argument.
 func (s *shell) answerOption(cmd *command, option unknownOption, alone bool) error {
-	const dashes = "Put -- before a value that begins with a hyphen."
+	dashes := "Put -- before a value that begins with a hyphen."
+	if cmd.name == "lock" || cmd.name == "elect" {
+		dashes = programHint
+	}
 	if option.word == "--help" || alone && (option.word == "-h" || option.word == "-help") {
 		err := s.printHelp(cmd)
 		// The word may be a value, or the argument of a program. Then status 0 would report work that was not done.
 		mayBeData := option.afterWord && (cmd.value || cmd.max == math.MaxInt)
 		if mayBeData {
-			return badf("The command has not run. " + dashes)
+			return badf("The command has not run. %s", dashes)
 		}
 		return err
 	}

@@ -41,7 +41,7 @@ func TestSlipsGetTheNearestWord(t *testing.T) {
 		{"deleteall /a --help", 0, ""},
 		// These words may be data, so the status must not say that the command has worked.
 		{"set /a --help", 1, "begins with a hyphen.\n"},
-		{"lock /a program --help", 1, "begins with a hyphen.\n"},
+		{"lock /a program --help", 1, "as in /locks/a -- echo hi.\n"},
 		{"set /a -h", 1, "Unrecognized option: -h\n"},
 	} {
 		_, stderr, status := paddock(t, split("-server "+none+" "+row.line)...)

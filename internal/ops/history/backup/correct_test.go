@@ -31,7 +31,7 @@ func TestWrongRestoreToADirectoryIsCorrected(t *testing.T) {
 		wantChildren(t, "first", s) // a look is no write
 		_, err := restore(second, true)
 		wantError(t, err, "in use by another paddock server")
-		wantError(t, err, "stop it and move its version-2 away, or restore online with --admin")
+		wantError(t, err, "first stop and wipe every server, or restore online with --admin")
 		must(t, s.Stop())
 
 		before := names(t, filepath.Join(s.DataDir, versionDir))

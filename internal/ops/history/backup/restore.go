@@ -101,8 +101,8 @@ func RestoreDir(ctx context.Context, from *past.Files, at past.Moment, dataDir, 
 		}
 		unlock, err := claim(dir)
 		if errors.Is(err, dirlock.ErrInUse) {
-			return r, fmt.Errorf("%w. If it is a server, stop it and move its %s away, or restore online with --admin",
-				err, versionDir)
+			return r, fmt.Errorf("%w. To replace all of an ensemble's data, first stop and wipe every server, "+
+				"or restore online with --admin", err)
 		}
 		if err != nil {
 			return r, err
