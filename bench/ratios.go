@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// manyRounds is the number of rounds behind a headline figure. The speed of a shared host can halve for minutes,
-// which spoils a few long rounds, but few of many short ones. It is even, so both orders occur equally often.
+// manyRounds is the number of rounds behind a headline figure. Many short rounds keep a slowdown of the host
+// from shifting the median. The number is even, so both orders occur equally often.
 const manyRounds = 16
 
 // withManyRounds makes a scenario run manyRounds times, regardless of its phase.
@@ -20,6 +20,7 @@ func withManyRounds(sc scenario) scenario {
 
 // ratios returns system a's figure divided by system b's, for each round. The two ran within seconds of each other,
 // so the ratio cancels most changes in the machine's speed. r may be nil.
+// After a failed round, which fails the whole run, the later rounds do not pair up.
 func (r *row) ratios(a, b string) []float64 {
 	if r == nil {
 		return nil
