@@ -2,7 +2,7 @@
 name: paddock # the volumes keep their names when this file moves
 
 x-server: &server
-  image: paddock:0.9.0
+  image: paddock:0.10.0
   restart: unless-stopped
   stop_grace_period: 30s
   healthcheck: # the same as the image's, which Podman ignores
