@@ -69,7 +69,7 @@ func measureAged(s *system, logs int) ([]metric, error) {
 		return nil, err
 	}
 	undo, err := measureUndo(s)
-	return append(history, undo), err
+	return append(history, undo...), err
 }
 
 // age creates the znodes, and raises the version and the counter.
@@ -150,12 +150,12 @@ func measureHistory(s *system, writer *client, old uint64) ([]metric, error) {
 		millis("CPU time of the second page", median(older)), millis("CPU time of an old row", median(row))}, nil
 }
 
-// measureUndo deletes /aged, and returns how much the logs grow while undo restores it.
-func measureUndo(s *system) (metric, error) {
+// measureUndo deletes /aged, and returns how much the logs grow while undo restores it, and the server's memory.
+func measureUndo(s *system) ([]metric, error) {
 	srv := s.servers[0]
 	last, err := srv.zxid()
 	if err != nil {
-		return metric{}, err
+		return nil, err
 	}
 	before := srv.logBytes()
 	for _, words := range [][]string{
@@ -164,10 +164,13 @@ func measureUndo(s *system) (metric, error) {
 			"--from", srv.file("zoo.cfg"), "--server", srv.addr(false)},
 	} {
 		if _, err := peakOfCommand(s.ctx, 0, append([]string{s.command[0]}, words...)); err != nil {
-			return metric{}, err
+			return nil, err
 		}
 	}
-	return metric{name: "log written by `undo`", unit: "MB", value: float64(srv.logBytes()-before) / 1e6}, nil
+	return []metric{
+		{name: "log written by `undo`", unit: "MB", value: float64(srv.logBytes()-before) / 1e6},
+		{name: "peak memory of the server", unit: "MiB", value: peakOfProcess(srv.pid)},
+	}, nil
 }
 
 func (s *server) logBytes() (total int64) {

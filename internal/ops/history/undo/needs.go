@@ -19,12 +19,7 @@ const highCost = 10_000
 // schedule divides the writes into transactions. If it refuses the plan, the error lists all
 // that the plan needs, so that the user does not discover the flags one run at a time.
 func (p *Plan) schedule(ctx context.Context) error {
-	if p.MaxRequest == 0 {
-		p.MaxRequest = p.requestSize(p.opt.MaxBuffer)
-		if p.largestValue() <= subtree.MaxRequest { // only a larger value proves that all servers have a raised limit
-			p.MaxRequest = min(p.MaxRequest, defaultMaxBuffer-requestFraming)
-		}
-	}
+	p.chooseSizes()
 	if p.opt.Preview {
 		p.noteCost()
 		p.noteForbidden(ctx)

@@ -84,7 +84,7 @@ func NewPlan(ctx context.Context, c *zk.Client, t *Target, opt Options) (*Plan, 
 	opt.MaxRaise, opt.Progress = cmp.Or(opt.MaxRaise, subtree.DefaultMaxRaise), progress.Or(opt.Progress)
 	p := &Plan{opt: opt, target: t, warnings: map[string][]string{}, running: tallies{}}
 	p.Plan = subtree.Plan{Client: c, Rights: subtree.Rights{Digests: opt.Digests, Old: opt.Old},
-		MaxRequest: opt.MaxRequest, CountTransactions: true, Resumable: true, Guard: p.guardCounter}
+		CountTransactions: true, Resumable: true, Guard: p.guardCounter}
 	defer opt.Progress.Clear()
 	for _, step := range []func(context.Context) error{p.read, p.identify, p.compare, p.compareACLs, p.survey} {
 		if err := step(ctx); err != nil {

@@ -11,16 +11,26 @@ import (
 const (
 	defaultMaxBuffer = 0xfffff // a server's jute.maxbuffer
 	requestFraming   = 64      // the part of jute.maxbuffer that is left for a request's header
-	maxOverhead      = 16e6    // bytes of a request beyond its largest value; more would stall the servers
-	repeatsPerRaise  = 1000    // bytes of repeated values for each unit of MaxRaise: 1 GB by default
+	usualRequest     = defaultMaxBuffer - requestFraming
+	maxOtherValues   = 16e6 // bytes of an atomic plan beyond its largest value; more would stall the servers
+	repeatsPerRaise  = 1000 // bytes of repeated values for each unit of MaxRaise: 1 GB by default
 )
 
-// requestSize returns the size of a transaction for a server with this jute.maxbuffer, which is 0 if unknown.
-func (p *Plan) requestSize(maxBuffer int) int {
-	if maxBuffer == 0 {
-		return subtree.MaxRequest
+// chooseSizes sets the limits of a transaction.
+func (p *Plan) chooseSizes() {
+	largest, accepted := p.largestValue(), max(1, p.opt.MaxBuffer-requestFraming)
+	switch {
+	case p.opt.MaxRequest > 0:
+		p.MaxRequest = p.opt.MaxRequest
+	case p.opt.MaxBuffer == 0:
+		p.MaxRequest = subtree.MaxRequest
+	case largest > subtree.MaxRequest: // only a larger value proves that all servers have a raised limit
+		p.MaxRequest = min(accepted, largest+maxOtherValues)
+	default:
+		p.MaxRequest = min(accepted, usualRequest)
 	}
-	return max(1, min(maxBuffer-requestFraming, p.largestValue()+maxOverhead))
+	// The room that a user has allowed for a large value must not fill with small operations.
+	p.MaxOverhead = min(p.MaxRequest, max(usualRequest, p.opt.MaxRequest-largest))
 }
 
 func (p *Plan) largestValue() (size int) {
@@ -48,6 +58,8 @@ func (e *RepeatError) Error() string {
 		remedy = fmt.Sprintf("--max-request %d if the servers' jute.maxbuffer is larger, or else %s", e.MaxRequest, remedy)
 	case e.MaxRequest > 0:
 		remedy = fmt.Sprintf("--max-request %d, or %s", e.MaxRequest, remedy)
+	default:
+		remedy += fmt.Sprintf(", or --max-raise %d if the disks have room", e.Bytes/repeatsPerRaise+1)
 	}
 	return fmt.Sprintf("raising the versions of large znodes would write %s of repeated values "+
 		"to the transaction log of every server, which exceeds the limit: %s %s",
@@ -57,18 +69,19 @@ func (e *RepeatError) Error() string {
 // checkRepeats returns a *RepeatError if the plan needs one.
 func (p *Plan) checkRepeats() error {
 	limit := repeatsPerRaise * float64(max(p.opt.MaxRaise, subtree.DefaultMaxRaise))
-	fits := func(size int) bool { return float64(p.RepeatedBytes(size)) <= limit }
-	if fits(p.MaxRequest) {
+	bytes := p.RepeatedBytes(p.MaxRequest, p.MaxOverhead)
+	if float64(bytes) <= limit {
 		return nil
 	}
-	e := &RepeatError{Bytes: p.RepeatedBytes(p.MaxRequest), verb: p.advise("add", "run paddock undo with")}
+	e := &RepeatError{Bytes: bytes, verb: p.advise("add", "run paddock undo with")}
 	largest, known := p.largestValue(), p.opt.MaxBuffer
-	sizes := []int{p.requestSize(known)}
+	safe := largest + subtree.MaxRequest // a larger size would raise MaxOverhead
+	sizes := []int{min(known-requestFraming, safe)}
 	if known < largest { // the servers have accepted that value, so a smaller limit is not theirs
-		sizes = []int{p.requestSize(defaultMaxBuffer), largest + subtree.MaxRequest, largest + maxOverhead}
+		sizes = []int{usualRequest, safe}
 	}
 	for _, size := range sizes {
-		if fits(size) {
+		if float64(p.RepeatedBytes(size, usualRequest)) <= limit {
 			e.MaxRequest, e.unverified = size, known < largest
 			break
 		}

@@ -13,6 +13,7 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/testnet"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -21,21 +22,26 @@ const largeBuffer = 4 << 20
 // An age is what a znode has accumulated.
 type age struct{ size, version, aclVersion, counter int }
 
+func (s *site) createAged(a age, at string) {
+	s.Helper()
+	s.do(create(at, ""))
+	ops := slices.Concat(slices.Repeat([]zk.Op{set(at, "")}, a.version-1),
+		slices.Repeat([]zk.Op{create(at+"/n", ""), remove(at + "/n")}, a.counter))
+	for part := range slices.Chunk(ops, 5000) {
+		_, err := s.c.Multi(s.ctx, part...)
+		s.must(err)
+	}
+	s.do(set(at, strings.Repeat("x", a.size)))
+	s.do(slices.Repeat([]zk.Op{zk.SetACLOp(at, zk.OpenACL, zk.AnyVersion)}, a.aclVersion)...)
+}
+
 // deleteAged creates and deletes a znode of this age at each name, and returns the moment before the deletions.
 func (s *site) deleteAged(a age, names ...string) past.Moment {
 	s.Helper()
 	var deletes []zk.Op
 	for _, name := range names {
 		at := s.root + name
-		s.do(create(at, ""))
-		ops := slices.Concat(slices.Repeat([]zk.Op{set(at, "")}, a.version-1),
-			slices.Repeat([]zk.Op{create(at+"/n", ""), remove(at + "/n")}, a.counter))
-		for part := range slices.Chunk(ops, 5000) {
-			_, err := s.c.Multi(s.ctx, part...)
-			s.must(err)
-		}
-		s.do(set(at, strings.Repeat("x", a.size)))
-		s.do(slices.Repeat([]zk.Op{zk.SetACLOp(at, zk.OpenACL, zk.AnyVersion)}, a.aclVersion)...)
+		s.createAged(a, at)
 		deletes = append(deletes, remove(at))
 	}
 	since := s.now()
@@ -132,8 +138,8 @@ func TestRepeatedValuesAreRefused(t *testing.T) {
 			"unknown limit":     {Options{}, "write 1.2 GB of repeated values"},
 			"a guess":           {Options{}, "--max-request 3000000 if the servers' jute.maxbuffer is larger, or else --no-"},
 			"wrong limit":       {Options{MaxBuffer: defaultMaxBuffer}, "add --max-request 3000000 if"},
-			"low --max-request": {Options{MaxBuffer: largeBuffer, MaxRequest: 1000}, "--max-request 4194240, or --no-versions"},
-			"no room":           {Options{MaxBuffer: 2_000_070}, "add --no-versions"},
+			"low --max-request": {Options{MaxBuffer: largeBuffer, MaxRequest: 1000}, "--max-request 3000000, or --no-versions"},
+			"no room":           {Options{MaxBuffer: 2_000_070}, "add --no-versions, or --max-raise 1200001 if"},
 			"low --max-raise":   {Options{MaxRaise: 1_100_000}, "exceeds the limit"},
 		} {
 			_, err := NewPlan(s.ctx, s.c, target, tt.opt)
@@ -147,8 +153,62 @@ func TestRepeatedValuesAreRefused(t *testing.T) {
 			}
 		}
 		const warning = "about 1.2 GB to the transaction log of every server, mostly for znode values"
-		if notes := s.plan(target, Options{MaxRaise: 1_300_000}).Notes; len(notes) != 1 || !strings.Contains(notes[0], warning) {
+		if notes := s.plan(target, Options{MaxRaise: 1_200_001}).Notes; len(notes) != 1 || !strings.Contains(notes[0], warning) {
 			t.Errorf("notes %q, want %q", notes, warning)
 		}
 	})
+}
+
+// mostOperations returns the length of the longest multi after a moment.
+func (s *site) mostOperations(since past.Moment) (most int) {
+	counts := map[proto.Zxid]int{}
+	files := past.Files{DataDir: s.dir}
+	s.must(files.Changes(s.ctx, past.Query{Since: since}, func(c past.Change) error {
+		counts[c.Zxid]++
+		most = max(most, counts[c.Zxid])
+		return nil
+	}, func(past.Gap) error { return nil }))
+	return most
+}
+
+func TestOnlyValuesEnlargeARequest(t *testing.T) {
+	long := "/" + strings.Repeat("n", 500) // fewer than 2,000 operations on this path fill a usual request
+	large, queue := age{size: 3_000_000, version: 1}, age{version: 1, counter: 2500}
+	for name, tt := range map[string]struct {
+		ages       []age
+		maxRequest int
+		atomic     bool
+	}{
+		"a neighbour's counter":     {ages: []age{large, queue}},
+		"a neighbour's version":     {ages: []age{large, {version: 5000}}},
+		"many neighbours":           {ages: []age{large, {version: 1500}, {version: 1500}}},
+		"its own counter":           {ages: []age{{size: 3_000_000, version: 1, counter: 2500}}},
+		"its own version":           {ages: []age{{size: 3_000_000, version: 5000}}},
+		"a suggested --max-request": {ages: []age{large, queue}, maxRequest: 4_000_000},
+		"a --max-request for all":   {ages: []age{large, queue}, maxRequest: 6_000_000, atomic: true},
+		"few operations":            {ages: []age{large, {version: 1}, large}, atomic: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				s := newPrivateSite(t, map[string]string{"jute.maxbuffer": "10000000"})
+				var deletes []zk.Op
+				for i, a := range tt.ages {
+					at := s.root + long + strings.Repeat("n", i)
+					s.createAged(a, at)
+					deletes = append(deletes, remove(at))
+				}
+				since := s.now()
+				s.do(deletes...)
+				opt := Options{MaxBuffer: 10_000_000, MaxRequest: tt.maxRequest, ClientsStopped: true}
+				p, start := s.plan(s.deleted(s.root, since), opt), s.now()
+				s.must(p.Apply(s.ctx))
+				if n := p.Transactions(); (n == 1) != tt.atomic || p.Summary().Created != len(tt.ages) {
+					t.Errorf("%+v in %d transactions", p.Summary(), n)
+				}
+				if n := s.mostOperations(start); n > 2000 && !tt.atomic {
+					t.Errorf("a multi has %d operations", n)
+				}
+			})
+		})
+	}
 }

@@ -61,15 +61,15 @@ func FormatSize(bytes int64) string {
 // Cost returns the cost of a scheduled plan.
 func (p *Plan) Cost() Cost { return p.cost }
 
-// RepeatedBytes estimates how much data Writes would send more than once in transactions of at most
-// limit bytes. Each transaction that raises a version must end with the whole value.
-func (p *Plan) RepeatedBytes(limit int) (bytes int64) {
+// RepeatedBytes estimates how much data Writes would send more than once with these values of MaxRequest and
+// MaxOverhead. Each transaction that raises a version must end with the whole value.
+func (p *Plan) RepeatedBytes(maxRequest, maxOverhead int) (bytes int64) {
 	for _, w := range p.Writes {
 		ops := w.Sets
 		if w.Create {
 			ops++
 		}
-		opsPerTxn := max(1, (limit-len(w.Data))/p.whole(w).opSize())
+		opsPerTxn := max(1, min(maxRequest-len(w.Data), maxOverhead)/p.whole(w).opSize())
 		bytes += int64(max(0, ops-1)/opsPerTxn) * int64(len(w.Data))
 	}
 	return bytes

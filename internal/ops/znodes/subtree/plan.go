@@ -3,6 +3,7 @@
 package subtree
 
 import (
+	"cmp"
 	"context"
 	"path"
 
@@ -22,6 +23,10 @@ type Plan struct {
 	MaxRequest        int  // bytes in a transaction
 	MaxZnodes         int  // in a transaction; 0 is no limit
 	CountTransactions bool // Apply reports these, and not the changes
+
+	// MaxOverhead, if not 0, is a lower limit that a transaction may exceed only by one znode's value, or by all
+	// values if it is the whole plan. A server needs about 2 KB for each operation of a multi, however small.
+	MaxOverhead int
 
 	// Resumable leaves the session's credentials in the ACLs of new znodes if the plan stops,
 	// so that another plan can finish. Otherwise Apply takes them out.
@@ -60,7 +65,7 @@ func (p *Plan) Schedule(ctx context.Context) error {
 			w.Interim = w.ACL
 		}
 	}
-	total := 0
+	total, overhead := 0, 0
 	for _, w := range p.Writes {
 		w.children = children[w.Path]
 		w.skips = max(0, w.Behind-w.children)
@@ -68,16 +73,21 @@ func (p *Plan) Schedule(ctx context.Context) error {
 			return err
 		}
 		total += p.whole(w).size()
+		overhead += p.whole(w).overhead()
+	}
+	atomic := total <= p.MaxRequest && overhead <= p.maxOverhead()
+	if atomic {
+		p.MaxOverhead = p.MaxRequest
 	}
 	for _, w := range p.Writes {
-		if total > p.MaxRequest {
+		if !atomic {
 			// Clients can see the znode before its children are back, so the counter cannot wait for them.
 			w.skips = w.Behind
 			if err := p.widen(ctx, w); err != nil {
 				return err
 			}
 		}
-		if pieces := p.whole(w).split(p.MaxRequest); len(pieces) > 1 && pieces[1].skips > 0 && p.Guard != nil {
+		if pieces := p.pieces(w); len(pieces) > 1 && pieces[1].skips > 0 && p.Guard != nil {
 			if err := p.Guard(ctx, w); err != nil {
 				return err
 			}
@@ -105,16 +115,20 @@ func (p *Plan) count() error {
 	return err
 }
 
+func (p *Plan) maxOverhead() int { return cmp.Or(p.MaxOverhead, p.MaxRequest) }
+
+func (p *Plan) pieces(w *Write) []piece { return p.whole(w).split(p.MaxRequest, p.maxOverhead()) }
+
 func (p *Plan) whole(w *Write) piece {
 	return piece{w, len(p.Client.Chroot()), true, w.Create, w.Sets, w.skips, w.Seen.Data}
 }
 
 // eachBatch calls begin for each write, and send for each transaction but those for ACLs.
 func (p *Plan) eachBatch(begin func(*Write), send func([]piece) error) error {
-	b := batcher[piece]{maxItems: p.MaxZnodes, maxBytes: p.MaxRequest, send: send}
+	b := batcher[piece]{maxItems: p.MaxZnodes, maxBytes: p.maxOverhead(), send: send}
 	err := p.each(func(w *Write) error {
 		begin(w)
-		for _, piece := range p.whole(w).split(p.MaxRequest) {
+		for _, piece := range p.pieces(w) {
 			if err := b.add(piece, piece.size()); err != nil {
 				return err
 			}

@@ -78,22 +78,21 @@ type piece struct {
 	version       int32 // before the piece
 }
 
-// split returns pieces of at most limit bytes, unless one operation is larger. The counter comes first.
-func (p piece) split(limit int) (pieces []piece) {
+// split returns pieces of at most limit bytes, and maxOverhead without the value, unless one operation is larger.
+// The counter comes first.
+func (p piece) split(limit, maxOverhead int) (pieces []piece) {
 	if p.w.Delete {
 		return []piece{p}
 	}
 	for p.size() > 0 {
 		next := p
 		next.sets, next.skips = 0, 0
-		room := limit - next.size()
+		room := min(limit-next.size(), maxOverhead-next.overhead())
 		next.skips = min(p.skips, max(0, room/p.skipSize()))
 		if next.create && p.w.Probe {
 			next.skips = max(next.skips, 1)
 		}
-		if room -= next.skips * p.skipSize(); !next.create {
-			room -= len(p.w.Data)
-		}
+		room = min(limit-len(p.w.Data), maxOverhead) - next.overhead()
 		next.sets = min(p.sets, max(0, room/p.opSize()))
 		switch {
 		case next.size() > 0:
@@ -116,12 +115,17 @@ const (
 
 // size returns an upper bound for the bytes of the piece in a request.
 func (p piece) size() int {
+	if p.create || p.sets > 0 {
+		return p.overhead() + len(p.w.Data)
+	}
+	return p.overhead()
+}
+
+// overhead is the size without the value.
+func (p piece) overhead() int {
 	n := p.sets*p.opSize() + p.skips*p.skipSize()
 	if p.create || p.w.Delete {
 		n += p.opSize() + p.w.interimBytes + ttlBytes
-	}
-	if p.create || p.sets > 0 {
-		n += len(p.w.Data)
 	}
 	return n
 }
