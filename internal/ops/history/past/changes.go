@@ -49,6 +49,10 @@ type Query struct {
 	Since, Until Moment // both are included; a zero Moment sets no limit
 	Session      *int64 // nil is any
 
+	// Contiguous keeps the changes that are dated before Since, but follow its first transaction because the clock
+	// was set back. A caller that tracks state needs them.
+	Contiguous bool
+
 	typed bool // a user has named Since: see search.beginsAt
 }
 
@@ -121,6 +125,7 @@ type search struct {
 	beforeStart, byEnd func(Point) (bool, error)
 
 	missing *Gap // not reported yet: the next step may extend it, or show that it is before start
+	begun   bool // the files have reached the start of the range
 	ended   bool // the files have reached the end of the range
 	opened  map[int64]time.Time
 }
@@ -128,6 +133,10 @@ type search struct {
 func (s *search) step(st step) error {
 	// A change that cannot be placed is listed, so that the user can pick a zxid.
 	early, _ := s.beforeStart(st.to)
+	s.begun = s.begun || !early && st.txn != nil
+	if s.begun && s.Contiguous {
+		early = false
+	}
 	byEnd, unplaced := s.byEnd(st.to)
 	late := !byEnd && unplaced == nil
 	s.ended = late || s.Until == AtZxid(st.to.Zxid)

@@ -52,7 +52,8 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
 	var found []Entry
 	_, end := q.Zxids()
-	all := past.Query{Path: t.root, Since: since, Until: past.AtZxid(end)} // the ACLs need the changes of all sessions
+	// The ACLs need all changes, whatever their session and time.
+	all := past.Query{Path: t.root, Since: since, Until: past.AtZxid(end), Contiguous: true}
 	err := r.files.History(ctx, all, r.Clients, func(c past.Change, by past.Author) error {
 		last.note(c)
 		if !q.HasPoint(c.Point) && t.acls == nil {

@@ -5,12 +5,16 @@ package recall_test
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/recall"
 	"paddock/internal/ops/znodes/subtree"
@@ -145,4 +149,46 @@ func TestOldPagesHeedLaterACLs(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestACLChangeAfterTheClockWentBack(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newAgedSite(t)
+		setACL := func(list []zk.ACL) proto.Zxid {
+			_, err := s.ann.SetACL(t.Context(), "/a", list, zk.AnyVersion)
+			must(t, err)
+			return s.ann.LastZxid()
+		}
+		create(t, s.ann, "/a", "")
+		time.Sleep(time.Minute)
+		since := past.AtTime(time.Now())
+		public := s.set("/a", 1)[0]
+		closed := setACL([]zk.ACL{{Perms: zk.PermAll, Scheme: "auth"}})
+		private := s.set("/a", 1)[0]
+		setACL(zk.OpenACL)
+
+		log := filepath.Join(s.dir, "version-2", "log.1")
+		s.dir = t.TempDir()
+		must(t, os.CopyFS(s.dir, os.DirFS(filepath.Dir(log))))
+		must(t, storage.CopyLog(vfs.OS, log, filepath.Join(s.dir, "log.1"), func(to *storage.LogCopy) error {
+			_, err := storage.ScanLog(vfs.OS, log, func(e storage.Entry) error {
+				if e.Zxid == closed {
+					txn, err := e.Txn()
+					must(t, err)
+					txn.Time -= 30_000
+					e.Payload = txn.Append(nil)
+				}
+				return to.Add(e)
+			}, nil)
+			return err
+		}))
+		limits := recall.Limits{Changes: 10, Transactions: 10}
+		page, err := s.reader().List(t.Context(), past.Query{Path: "/a", Since: since}, recall.Filter{}, limits)
+		must(t, err)
+		for z, want := range map[proto.Zxid]bool{public: true, closed: false, private: false} {
+			if slices.ContainsFunc(page.Entries, func(e recall.Entry) bool { return e.Zxid == z }) != want {
+				t.Errorf("%s: want listed=%v", z, want)
+			}
+		}
+	})
 }
