@@ -106,7 +106,7 @@ func (h *heardConn) Read(b []byte) (int, error) {
 		h.c.hear()
 	}
 	if e, ok := err.(net.Error); ok && e.Timeout() {
-		err = fmt.Errorf("nothing received from the server for %v", h.silence)
+		err = fmt.Errorf("%w for %v", errSilence, h.silence)
 	}
 	return n, err
 }

@@ -188,8 +188,10 @@ func TestWatchesAcrossReconnect(t *testing.T) {
 		must(other.Set(ctx, h+"/quiet", nil, -1))(t)
 		wantEvent(t, quiet, zk.EventDataChanged, h+"/quiet")
 		// The replayed events may reach a recursive watch too; live ones must.
+		// No other watch is on this path, because the client would share that watch's event.
+		must(other.Set(ctx, h+"/parent/kid", nil, -1))(t)
 		for {
-			if ev := nextEvent(t, tree.Events()); ev.Path == h+"/quiet" {
+			if ev := nextEvent(t, tree.Events()); ev.Path == h+"/parent/kid" {
 				break
 			}
 		}

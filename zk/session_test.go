@@ -597,3 +597,14 @@ func TestWatchesSetAgainInPart(t *testing.T) {
 		}
 	})
 }
+
+func TestTimeoutIsNotBlamedOnTheRequestSize(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
+		c, _ := newFake(t).open("one")
+		defer c.Detach()
+		_, err := c.Set(t.Context(), "/a", make([]byte, 1<<20), AnyVersion)
+		if !errors.Is(err, errSilence) || strings.Contains(err.Error(), "jute.maxbuffer") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
