@@ -176,6 +176,8 @@ func versionHint(cmd *command, path string) string {
 	case "setAcl":
 		return fmt.Sprintf("The ACL's version does not match -v. `getAcl -s %s` shows the current aclVersion.",
 			asWord(path))
+	case "check":
+		return fmt.Sprintf("`get -s %s` shows the current dataVersion.", asWord(path))
 	case "set", "delete":
 		return fmt.Sprintf("The znode's version does not match -v. `get -s %s` shows the current dataVersion.",
 			asWord(path))

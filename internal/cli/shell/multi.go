@@ -37,16 +37,17 @@ const nothingChanged = "Nothing was changed."
 
 // runMulti sends its operations as one request, and never repeats it.
 func runMulti(ctx context.Context, s *shell, a *arguments) error {
-	texts, err := s.operationTexts(ctx, a)
+	nested := s.fromStdin && len(a.words) > 0
+	texts, labels, err := s.operationTexts(ctx, a)
 	if err != nil {
 		return err
 	}
 	ops, args := make([]zk.Op, len(texts)), make([]*arguments, len(texts))
 	for i, text := range texts {
-		s.warnOfSlips(fmt.Sprintf("operation %d: ", i+1), text)
+		s.warnOfSlips("operation "+labels[i]+": ", text, nested)
 		ops[i], args[i], err = s.parseOperation(ctx, text)
 		if err != nil {
-			return multiError{err, fmt.Sprintf("Operation %d is invalid. %s", i+1, nothingChanged), i + 1, false}
+			return multiError{err, fmt.Sprintf("Operation %s is invalid. %s", labels[i], nothingChanged), i + 1, false}
 		}
 	}
 	if err := s.connect(ctx); err != nil {
@@ -55,8 +56,12 @@ func runMulti(ctx context.Context, s *shell, a *arguments) error {
 	results, err := s.c.Multi(ctx, ops...)
 	switch i := slices.IndexFunc(results, func(r zk.OpResult) bool { return r.Err != nil }); {
 	case i >= 0:
-		name := splitLine(texts[i])[0] + " " + args[i].word(0)
-		return multiError{err, fmt.Sprintf("Operation %d (%s) failed. %s", i+1, name, nothingChanged), i + 1, false}
+		cmd := cmp.Or(find(splitLine(texts[i])[0]), &checkCommand)
+		outcome := fmt.Sprintf("Operation %s (%s %s) failed. %s", labels[i], cmd.name, args[i].word(0), nothingChanged)
+		if !errors.Is(err, zk.ErrNoNode) { // that hint reads the tree, which lacks the effects of earlier operations
+			err = s.withHint(ctx, cmd, args[i], err)
+		}
+		return multiError{err, outcome, i + 1, false}
 	case errors.Is(err, zk.ErrNotReadOnly), errors.Is(err, zk.ErrThrottled):
 		return multiError{error: err, outcome: nothingChanged}
 	case err != nil:
@@ -69,27 +74,42 @@ func runMulti(ctx context.Context, s *shell, a *arguments) error {
 }
 
 // operationTexts returns the arguments, or the commands in the input that -i or -f names.
-func (s *shell) operationTexts(ctx context.Context, a *arguments) ([]string, error) {
+// Each has a label for messages: its number, and its line if that differs.
+func (s *shell) operationTexts(ctx context.Context, a *arguments) (texts, labels []string, err error) {
 	switch fromInput := a.has('i') || a.has('f'); {
 	case !fromInput && len(a.words) > 0:
-		return a.words, nil
+		for i := range a.words {
+			labels = append(labels, strconv.Itoa(i+1))
+		}
+		return a.words, labels, nil
 	case !fromInput, len(a.words) > 0:
-		return nil, errUsage
+		return nil, nil, errUsage
 	}
-	a.words = make([]string, 2) // takeValue fills the second word
-	if err := s.takeValue(ctx, a); err != nil {
-		return nil, err
-	}
-	input, err := io.ReadAll(textfile.NewReader(strings.NewReader(a.words[1])))
+	raw, err := s.readInput(ctx, a, "transaction")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	texts, _ := splitCommands(strings.ReplaceAll(string(input), "\r\n", "\n"))
-	texts = slices.DeleteFunc(texts, func(text string) bool { return len(splitLine(text)) == 0 && !hasOpenQuote(text) })
+	input, err := io.ReadAll(textfile.NewReader(strings.NewReader(raw)))
+	if err != nil {
+		return nil, nil, err
+	}
+	commands, _ := splitCommands(strings.ReplaceAll(string(input), "\r\n", "\n"))
+	line := 1
+	for _, text := range commands {
+		if len(splitLine(text)) > 0 || hasOpenQuote(text) {
+			texts = append(texts, text)
+			label := strconv.Itoa(len(texts))
+			if line != len(texts) {
+				label += fmt.Sprintf(" on line %d", line)
+			}
+			labels = append(labels, label)
+		}
+		line += 1 + strings.Count(text, "\n")
+	}
 	if len(texts) == 0 {
-		return nil, badf("The input has no operations.")
+		return nil, nil, badf("The input has no operations.")
 	}
-	return texts, nil
+	return texts, labels, nil
 }
 
 // parseOperation reads text as a line of a script, and loads any file that it names.
@@ -100,6 +120,9 @@ func (s *shell) parseOperation(ctx context.Context, text string) (op zk.Op, a *a
 	words := splitLine(text)
 	if len(words) == 0 || operations[words[0]] == "" {
 		return op, nil, badf("An operation must begin with check, create, delete or set.")
+	}
+	if len(words) == 1 {
+		return op, nil, badf("The operation has no path. As an argument, each operation needs quotes: multi 'set /a 1'")
 	}
 	if err := checkJSON(words[0], text); err != nil {
 		return op, nil, err

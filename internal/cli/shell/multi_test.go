@@ -37,7 +37,8 @@ func TestMultiRefusesBeforeConnecting(t *testing.T) {
 		"missing file":   {"set /a -f testdata/none", "testdata/none"},
 		"open quote":     {"set /a 'x\ndelete /b\n", "quote is not closed"},
 		"broken JSON":    {`set /a '{"k": "\""}'`, "would make this JSON invalid"},
-		"too long":       {strings.Repeat("delete /a\n", 1<<18), "has more than 1048575 bytes"},
+		"too long":       {strings.Repeat("delete /a\n", 1<<18), "transaction has more than 1048575 bytes"},
+		"line number":    {"# a comment\n\nset /a 'x\ny'\nls /", "Operation 2 on line 5 is invalid"},
 	} {
 		_, stderr, status := lines(t, tc.input, "-server", noServer(t), "multi", "-i")
 		if status != exitFailed || !strings.Contains(stderr, tc.want) {
@@ -76,5 +77,13 @@ func TestMultiIsNotRetried(t *testing.T) {
 			}
 			diff(t, succeed(t, addr, "ls", "/q"), children)
 		})
+	}
+}
+
+func TestMultiInAScriptNeedsFourBackslashes(t *testing.T) {
+	const script = `multi 'create /a C:\\dir' 'create /b C:\\\\dir'` + "\nget /b\n"
+	stdout, stderr, _ := lines(t, script, "-server", serverAddr(t))
+	if !strings.Contains(stdout, `C:\dir`) || strings.Count(stderr, "Type four backslashes") != 1 {
+		t.Errorf("stdout %q, stderr %q", stdout, stderr)
 	}
 }

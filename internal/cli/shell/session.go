@@ -111,7 +111,7 @@ func (s *shell) runText(ctx context.Context, text string, status int) int {
 		if err := checkJSON(words[0], command); err != nil {
 			s.printError(badf("%s%v", s.place(), err))
 		} else {
-			s.warnOfSlips(s.place(), command)
+			s.warnOfSlips(s.place(), command, words[0] == "multi")
 			now = s.do(ctx, s.expand(words))
 		}
 		s.printEvents(&eventBatch{})
@@ -135,7 +135,8 @@ func (s *shell) refuseRest(err error) {
 }
 
 // warnOfSlips points out what may give a command another value than its author has meant.
-func (s *shell) warnOfSlips(place, command string) {
+// A nested command is an argument of multi in a script or at the prompt, so it loses its backslashes twice.
+func (s *shell) warnOfSlips(place, command string, nested bool) {
 	if name := quotedCommand(command); name != "" {
 		s.warn("warning: %sa quoted value has a line that looks like the command %s. "+
 			"The line is data, and does not run. Is a quote missing?", place, name)
@@ -144,9 +145,13 @@ func (s *shell) warnOfSlips(place, command string) {
 		command = deliberateEscapes.Replace(command)
 	}
 	if losesBackslashes(command) {
+		count := "two"
+		if nested {
+			count = "four"
+		}
 		s.warn("warning: %sas in zkCli, a backslash is dropped and the next character is kept. "+
-			"Type two backslashes for each one that you need, or store the value with `edit PATH` or `set PATH -f FILE`.",
-			place)
+			"Type %s backslashes for each one that you need, or store the value with `edit PATH` or `set PATH -f FILE`.",
+			place, count)
 	}
 }
 

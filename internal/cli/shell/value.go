@@ -15,11 +15,17 @@ var valueOptions = map[string]string{"--stdin": "-i", "--file": "-f"}
 func (c *command) readsValue(a *arguments) bool { return c.value && (a.has('i') || a.has('f')) }
 
 // takeValue reads the value that -i or -f names, and makes it the word after the path.
-func (s *shell) takeValue(ctx context.Context, a *arguments) error {
+func (s *shell) takeValue(ctx context.Context, a *arguments) (err error) {
+	a.words[1], err = s.readInput(ctx, a, "value")
+	return err
+}
+
+// readInput reads the input that -i or -f names, up to the size of a request. An error calls it what.
+func (s *shell) readInput(ctx context.Context, a *arguments, what string) (string, error) {
 	name := a.values['f']
 	switch {
 	case a.has('i') && a.has('f'):
-		return badf("-i cannot be combined with -f")
+		return "", badf("-i cannot be combined with -f")
 	case a.has('i'):
 		name = "-"
 	}
@@ -34,14 +40,13 @@ func (s *shell) takeValue(ctx context.Context, a *arguments) error {
 		return io.ReadAll(io.LimitReader(in, int64(limit)+1))
 	})
 	if err != nil {
-		return err
+		return "", err
 	}
 	if len(data) > limit {
-		return badf("The value has more than %d bytes. If the servers allow larger values, "+
-			"set JVMFLAGS=-Djute.maxbuffer=BYTES", limit)
+		return "", badf("The %s has more than %d bytes. If the servers allow larger %[1]ss, "+
+			"set JVMFLAGS=-Djute.maxbuffer=BYTES", what, limit)
 	}
-	a.words[1] = string(data)
-	return nil
+	return string(data), nil
 }
 
 // readFile passes a file to read, or stdin for "-". After an interrupt its goroutine may block until the
