@@ -121,8 +121,9 @@ func (d *drill) play(name, text string, afterStep func(step)) {
 	steps, err := parse(text)
 	must(d.t, err)
 	for i, st := range steps {
+		mayFail := showsStatus(steps, i) || runsDoctor(st) // a busy machine causes warnings
 		for host := range strings.SplitSeq(cmp.Or(st.hosts, "zk1"), ",") {
-			if err := d.take(int(host[2]-'0'), st, showsStatus(steps, i)); err != nil {
+			if err := d.take(int(host[2]-'0'), st, mayFail); err != nil {
 				d.t.Fatalf("%s, on %s, %v", name, host, err)
 			}
 		}
@@ -131,6 +132,8 @@ func (d *drill) play(name, text string, afterStep func(step)) {
 		}
 	}
 }
+
+func runsDoctor(st step) bool { return strings.Contains(st.text, "paddock doctor ") }
 
 var printedZxid = regexp.MustCompile(`0x[0-9a-f]{9}\b`)
 

@@ -281,10 +281,11 @@ func crashSite(d *drill, newer, older int) *writer {
 func bringSiteBack(d *drill, heading string) {
 	stranded := loseSite(d).paths()[0]
 	d.write()
+	d.do("zk1$ mkdir -p /var/lib/paddock/old/of-an-earlier-failback")
 	d.followWhileWriting(heading)
 	d.do("$ paddock get --from /var/backups/lost-site " + stranded + "\n" + stranded)
 	// The first site must vote again.
-	d.do("zk1,zk2,zk3,zk4,zk5$ paddock status --wait 1m\n…  ready  …\n$ crash 4 5")
+	d.do("zk4,zk5$ paddock status --wait 1m\n…  ready  observer  …\n$ crash 4 5")
 	d.hosts = []int{1, 2, 3}
 }
 

@@ -36,7 +36,7 @@ const (
 // time, and in the end every member must serve every acknowledged write.
 func TestRunbook(t *testing.T) {
 	if os.Getenv("PADDOCK_RUNBOOK") == "" {
-		t.Skip("starts about 90 ensembles: .ci/run runbook")
+		t.Skip("starts about 100 ensembles: .ci/run runbook")
 	}
 	bin := buildProgram(t)
 	running := map[string]bool{"zk4": true, "zk5": true}
@@ -44,6 +44,9 @@ func TestRunbook(t *testing.T) {
 		steps, err := parse(casesOfPage(t, recoverPage)[heading])
 		must(t, err)
 		for _, st := range steps {
+			if runsDoctor(st) { // it leaves the servers as the command before it did
+				continue
+			}
 			noteRunning(running, st)
 			for _, victim := range slices.Sorted(maps.Keys(running)) {
 				t.Run(fmt.Sprintf("%s after line %d", victim, st.line), func(t *testing.T) {

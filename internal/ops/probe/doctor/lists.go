@@ -14,7 +14,7 @@ const (
 	adviceMembers = "First resolve any finding about different lineages (cluster IDs). " +
 		"Give all servers the same server.N lines, apart from each one's own address behind NAT, " +
 		"and restart them one at a time. " +
-		"Add or remove only one voter in each round, or you risk a split brain."
+		"To avoid a split brain, add fewer voters in each round than a majority of the new list, or remove only one."
 	adviceOwnAddress = "This is normal behind NAT, where a server listens at one address and is reached at another. " +
 		"Otherwise, give all servers the same server.N lines."
 )
