@@ -20,7 +20,7 @@ import (
 	"paddock/internal/data/session"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/control"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/target"
 )
 
 const rightsHelp = `
@@ -67,11 +67,11 @@ not in zoo.cfg are removed.`+rightsHelp, cobra.MinimumNArgs(1), resetSettings, a
 // controlFlags are those of a command that calls admin servers.
 type controlFlags struct {
 	control.Admin
-	settings dial.Settings
-	auth     string
-	dryRun   bool
-	out      output.Control
-	notes    io.Writer
+	conn   target.Resolver
+	auth   string
+	dryRun bool
+	out    output.Control
+	notes  io.Writer
 }
 
 func authFlag(cmd *cobra.Command, c *controlFlags) {
@@ -89,18 +89,17 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 		Use: use, Short: short, Args: args,
 		Long: long + "\n\nThe exit status is 1 if the command fails, and 2 for a usage error.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := load(&c.settings); err != nil {
+			if err := load(&c.conn); err != nil {
 				return err
 			}
-			c.TLS, c.out.To, c.notes = c.settings.TLS(), cmd.OutOrStdout(), cmd.ErrOrStderr()
+			c.Admin, c.out.To, c.notes = c.conn.Admin(c.Servers), cmd.OutOrStdout(), cmd.ErrOrStderr()
 			c.Authorization = strings.TrimSpace(strings.Replace(c.auth, ":", " ", 1))
 			if _, err := c.URLs(); err != nil {
 				return &exitError{2, fmt.Errorf("--admin: %w", err)}
 			}
-			c.AsOwner = true
 			var lookupErr error
 			if !cmd.Flags().Changed("admin") {
-				lookupErr = c.findAdminServer(cmd.Context())
+				lookupErr = c.conn.FindAdmin(cmd.Context(), &c.Admin)
 			}
 			if errors.Is(lookupErr, local.ErrSeveral) {
 				return lookupErr
@@ -115,7 +114,7 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 			return err
 		},
 	}
-	connectFlags(cmd, &c.settings)
+	connectFlags(cmd, &c.conn, target.Anonymous)
 	cmd.Flags().StringSliceVar(&c.Servers, "admin", []string{"127.0.0.1:8080"}, "the admin `SERVERS` of one ensemble: HOST:PORT or URLs")
 	cmd.Flags().BoolVar(&c.out.JSON, "json", false, "print one JSON object per line")
 	for _, define := range flags {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,7 +24,7 @@ import (
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/probe/words"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/target"
 	"paddock/internal/sys/userdir"
 	"paddock/proto"
 )
@@ -34,14 +33,11 @@ import (
 type backupFlags struct {
 	backup.Options
 	from     *string
-	named    bool // --from is not the default
-	server   string
+	source   target.BackupSource
 	after    *proto.Zxid
 	json     bool
-	settings dial.Settings
+	conn     target.Resolver
 	schedule scheduleFlags
-
-	usesDefault bool // an earlier run has read the default of --from
 }
 
 func backupCommand() *cobra.Command {
@@ -71,10 +67,10 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 		},
 	}
 	b.from = localFromFlag(cmd)
-	connectFlags(cmd, &b.settings)
+	connectFlags(cmd, &b.conn, target.Anonymous)
 	b.schedule.define(cmd)
 	f := cmd.Flags()
-	f.StringVar(&b.server, "server", "", "the client address of the server being backed up, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
+	f.StringVar(&b.source.Server, "server", "", "the client address of the server being backed up, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, including any uncommitted tail")
 	f.BoolVar(&b.Newest, "newest", false, "skip history before the server's latest snapshot")
 	f.BoolVar(&b.NoTrial, "no-trial", false, "skip the test restore, which loads the tree into memory")
@@ -131,7 +127,7 @@ func verifyBackup(ctx context.Context, from string, json bool) error {
 }
 
 func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
-	b.named = cmd.Flags().Changed("from")
+	b.source.From, b.source.Named = *b.from, cmd.Flags().Changed("from")
 	switch {
 	case len(args) != 1 || args[0] == "":
 		return errors.New("usage: " + cmd.UseLine())
@@ -143,37 +139,12 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 	return b.schedule.check(*b.from, args[0])
 }
 
-// openSource looks for the local server only until it has a source, so that --every never moves to another server.
-func (b *backupFlags) openSource(ctx context.Context) (*past.Files, error) {
-	switch {
-	case b.named:
-		return openFiles(*b.from)
-	case b.server != "" || b.usesDefault:
-		addr := cmp.Or(b.server, dial.DefaultServer)
-		files, err := openDefaultFiles(ctx, addr, &b.settings)
-		if errors.Is(err, fs.ErrNotExist) && !b.usesDefault {
-			return nil, fmt.Errorf("cannot find the data directory of the server at %s\n%s", addr, fromAdvice())
-		}
-		if err == nil && !b.usesDefault {
-			err = useDefaultDir(ctx, files.DataDir, addr)
-			b.usesDefault = err == nil
-		}
-		return files, err
-	}
-	files, s, err := openLocalFiles(ctx, &b.settings)
-	if s != nil {
-		*b.from, b.named = s.Source, true
-	}
-	b.usesDefault = s == nil && err == nil
-	return files, err
-}
-
 // openServer completes b.Options.
 func (b *backupFlags) openServer(ctx context.Context) error {
-	if err := load(&b.settings); err != nil {
+	if err := load(&b.conn); err != nil {
 		return err
 	}
-	files, err := b.openSource(ctx)
+	files, err := b.conn.BackupFiles(ctx, &b.source)
 	if err != nil {
 		return err
 	}
@@ -190,7 +161,7 @@ func (b *backupFlags) openServer(ctx context.Context) error {
 			return srvr, err
 		}
 		if found == nil {
-			found = new(provenance.RelateAt(ctx, files, addr, provenanceWords(&b.settings)))
+			found = new(provenance.RelateAt(ctx, files, addr, b.conn.Words(target.ProbeTime)))
 		}
 		if found.For(evidence.AskForEnd) == evidence.Refuse {
 			return srvr, found.Err(files.String(), addr)
@@ -204,7 +175,7 @@ func (b *backupFlags) openServer(ctx context.Context) error {
 // no note, and a session for each run would add transactions to an idle one.
 func (b *backupFlags) ownsPort(files *past.Files, srvr words.Srvr) bool {
 	note, _ := files.Note()
-	byConfig := files.Config != nil && b.server == "" && note.DataDir == ""
+	byConfig := files.Config != nil && b.source.Server == "" && note.DataDir == ""
 	return byConfig && files.Config.Distributed() == (srvr.Mode != "standalone")
 }
 
@@ -265,30 +236,11 @@ func announceNewDestination(to string) {
 
 // askSrvr also returns the address that it has asked.
 func (b *backupFlags) askSrvr(ctx context.Context, files *past.Files) (words.Srvr, string, error) {
-	note, _ := files.Note()
-	if cfg := files.Config; cfg != nil { // its host may be the one in the certificate
-		note.Addr, note.SecureAddr = cfg.ClientAddr, cfg.Secure.Addr
+	addr, err := b.conn.BackupAddr(files, b.source.Server)
+	if err != nil {
+		return words.Srvr{}, "", err
 	}
-	addr, secure := cmp.Or(b.server, note.Addr), b.settings.TLS()
-	switch {
-	case secure != nil:
-		addr = cmp.Or(b.server, note.SecureAddr, note.Addr)
-	case addr == "" && note.SecureAddr != "":
-		return words.Srvr{}, "", errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
-	}
-	if addr == "" {
-		return words.Srvr{}, "", backup.ErrNoAddress
-	}
-	host, port, _ := net.SplitHostPort(addr)
-	hostOmitted := port != "" && host == ""
-	if hostOmitted || b.server == "" {
-		b.settings.ExpectLocalServer(files.Config)
-	}
-	if hostOmitted || b.server == "" && net.ParseIP(host).IsUnspecified() {
-		addr = net.JoinHostPort("127.0.0.1", port) // localhost may not resolve
-	}
-	c := words.Client{TLS: b.settings.ServerTLS(), Timeout: 10 * time.Second}
-	srvr, err := c.Srvr(ctx, addr)
+	srvr, err := b.conn.Words(10*time.Second).Srvr(ctx, addr)
 	return srvr, addr, err
 }
 

@@ -96,7 +96,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		return cmp.Or(err, printErr)
 	}
 	// Failed runs are repeated, since the server and the store may start later. These faults would stay.
-	if err := load(&b.settings); err != nil {
+	if err := load(&b.conn); err != nil {
 		return err
 	}
 	var schedule chains.Schedule
@@ -135,7 +135,7 @@ func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, 
 	}
 	run := *b
 	err = run.openServer(ctx)
-	b.named, b.usesDefault = run.named, run.usesDefault
+	b.source = run.source
 	if err != nil {
 		return chains.Report{}, err
 	}

@@ -4,38 +4,33 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
-	"paddock/zk"
 )
 
-// A connection is a *dial.Settings, or a *dial.Login for a command that opens a session.
-type connection interface {
-	Define(*flag.FlagSet)
-	Load(stderr io.Writer) error
-	Close()
+func newResolver() *target.Resolver {
+	return &target.Resolver{Stderr: os.Stderr, Args: os.Args[1:], Open: openFiles}
 }
 
-// connectFlags adds the flags of c to cmd.
-func connectFlags(cmd *cobra.Command, c connection) {
+// connectFlags initializes r, and adds its flags to cmd.
+func connectFlags(cmd *cobra.Command, r *target.Resolver, kind target.Kind) {
+	*r = *newResolver()
 	var flags flag.FlagSet
-	c.Define(&flags)
+	r.Define(&flags, kind)
 	cmd.Flags().AddGoFlagSet(&flags)
 }
 
-// load reads the files that the flags of c name. They stay loaded until the command ends.
-func load(c connection) error {
-	cobra.OnFinalize(c.Close)
-	if err := c.Load(os.Stderr); err != nil {
+// load reads the files that the flags of r name. They stay loaded until the command ends.
+func load(r *target.Resolver) error {
+	cobra.OnFinalize(r.Close)
+	if err := r.Load(); err != nil {
 		return &exitError{2, err}
 	}
 	return nil
@@ -43,14 +38,14 @@ func load(c connection) error {
 
 // askFlags are those of a command that sends four-letter words.
 type askFlags struct {
-	dial.Settings
 	words.Client
+	conn    target.Resolver
 	servers []string
 	json    bool
 }
 
 func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
-	connectFlags(cmd, &a.Settings)
+	connectFlags(cmd, &a.conn, target.Anonymous)
 	a.Timeout = timeout
 	cmd.Flags().BoolVar(&a.json, "json", false, "print one JSON object per line")
 	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each response: a `TIME` such as 10s, or milliseconds")
@@ -59,32 +54,13 @@ func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
 
 // open completes a.Client, and returns the addresses in --server and args.
 func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {
-	if err := load(&a.Settings); err != nil {
+	if err := load(&a.conn); err != nil {
 		return nil, err
 	}
-	a.Client.TLS = a.Settings.TLS()
+	a.Client = a.conn.Words(a.Timeout)
 	a.DialAlternate = words.DialAlternate
-	return serverAddrs(ctx, append(a.servers, args...))
+	return a.conn.Addrs(ctx, append(a.servers, args...))
 }
 
-// serverAddrs returns the addresses in a command's arguments, which may be connect strings.
-func serverAddrs(ctx context.Context, args []string) ([]string, error) {
-	if len(args) == 0 {
-		return []string{"127.0.0.1:2181"}, nil
-	}
-	var all []string
-	for _, arg := range args {
-		if strings.TrimSpace(strings.ReplaceAll(arg, ",", "")) == "" {
-			continue
-		}
-		addrs, _, err := zk.LookupServers(ctx, arg) // a chroot does not matter here
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, addrs...)
-	}
-	if len(all) == 0 {
-		return nil, errors.New("the server list names no host: write host:port,host:port")
-	}
-	return all, nil
-}
+const localHelp = `The default is the local server: one started as plain "paddock server", or else a
+running package, archive or container installation.`

@@ -21,11 +21,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/cli/terminal"
-	"paddock/internal/config"
 	"paddock/internal/observe/audit"
 	"paddock/internal/observe/logging"
-	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/local"
 	"paddock/internal/security/certs"
 	"paddock/internal/security/secret"
 	"paddock/internal/security/tlsconf"
@@ -141,55 +138,14 @@ func (o *consoleFlags) takeDefaultFiles(ctx context.Context) error {
 		return nil
 	}
 	e := o.Ensembles[0]
-	if err := attachLocalServer(ctx, e); err != nil {
+	from, err := o.conn.Console(ctx, e.Login, e.Admin != nil)
+	if err != nil {
 		return err
 	}
-	if e.From == config.DefaultDataDir(os.Getenv) {
-		announceDefaultDir(e.From)
-	}
+	e.From = from
 	if e.From != "" && o.Token == "" {
 		o.Token, o.TokenOnlyForFiles = rand.Text(), true
 	}
-	return nil
-}
-
-// attachLocalServer sets the files of e, and its address if nothing listens at the default.
-// It never takes the server's credentials, because the console acts for other people.
-func attachLocalServer(ctx context.Context, e *api.Ensemble) error {
-	belongs := func(files *past.Files) bool {
-		return checkDefaultSource(ctx, files, e.Login.Servers, &e.Login.Settings) == nil
-	}
-	closed := isClosed(ctx, e.Login.Servers)
-	if dir := config.DefaultDataDir(os.Getenv); belongs(&past.Files{DataDir: dir}) {
-		e.From = dir
-		if !closed || e.Admin != nil { // --admin is meant for the default server
-			return nil
-		}
-	}
-	s, err := findLocalServer()
-	switch {
-	case errors.Is(err, local.ErrSeveral) && closed:
-		return fmt.Errorf("%w\nSpecify the server with --server and --from", err)
-	case closed && (err != nil || hasPlainServerBeside(s)): // a plain server may start later
-		return nil
-	case errors.Is(err, local.ErrSeveral):
-		printWarning("History needs --from: " + err.Error())
-		return nil
-	case err != nil:
-		printWarning("the History page is unavailable: " + explainLookup(nil, err, fromAdvice()).Error())
-		return nil
-	case closed:
-		e.Login.Servers = s.ClientAddr(e.Login.TLS() != nil)
-		if e.Login.Servers == "" {
-			return errors.New(needsTLS)
-		}
-	case !belongs(&past.Files{DataDir: s.DataDir, LogDir: s.LogDir}):
-		printWarning(fmt.Sprintf("History needs --from: %s is not the local server %s", e.Login.Servers, s))
-		return nil
-	}
-	announceLocalServer(s)
-	e.From = s.Source
-	e.Login.ExpectLocalServer(s.Config)
 	return nil
 }
 

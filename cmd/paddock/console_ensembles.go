@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/gateway"
@@ -21,8 +22,8 @@ import (
 
 // ensembleFlags are the console's flags that describe its ensembles.
 type ensembleFlags struct {
-	login                                   dial.Login // what all have in common
-	servers, from, clients, settings, admin []string   // each may begin with NAME=
+	conn                                    target.Resolver // what all have in common
+	servers, from, clients, settings, admin []string        // each may begin with NAME=
 }
 
 const defaultEnsemble = "default"
@@ -34,7 +35,7 @@ func (o *ensembleFlags) define(cmd *cobra.Command) {
 	f.StringArrayVar(&o.clients, "clients", nil, "also identify clients from this `FILE`, as paddock history does; may be repeated")
 	f.StringArrayVar(&o.settings, "client-configuration", nil, "a zkCli properties `FILE`")
 	f.StringArrayVar(&o.admin, "admin", nil, "end sessions through these admin `SERVERS`: HOST:PORT or URLs, comma-separated")
-	connectFlags(cmd, &o.login) // it skips the flags that cmd has
+	connectFlags(cmd, &o.conn, target.Session) // it skips the flags that cmd has
 }
 
 var namedValue = regexp.MustCompile(`^([^/:,=\s]+)=(.*)$`)
@@ -67,7 +68,8 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 	}
 	for _, e := range list {
 		e.From, e.Login.File = cmp.Or(from[e.Name], from[""]), cmp.Or(settings[e.Name], settings[""])
-		err := load(e.Login)
+		cobra.OnFinalize(e.Login.Close)
+		err := e.Login.Load(os.Stderr)
 		files := new(past.Files)
 		if err == nil && e.From != "" {
 			files, err = openFiles(e.From)
@@ -109,7 +111,7 @@ func (o *ensembleFlags) addClients(list []*api.Ensemble) error {
 
 func (o *ensembleFlags) list(endpoints []gateway.Endpoint) (list []*api.Ensemble, err error) {
 	add := func(name, servers string) *api.Ensemble {
-		e := &api.Ensemble{Name: cmp.Or(name, defaultEnsemble), Login: o.login.As()}
+		e := &api.Ensemble{Name: cmp.Or(name, defaultEnsemble), Login: o.conn.As()}
 		if slices.ContainsFunc(list, func(other *api.Ensemble) bool { return other.Name == e.Name }) {
 			err = fmt.Errorf("two ensembles have the name %s: write --server NAME=HOST:PORT,HOST:PORT for each", e.Name)
 		}

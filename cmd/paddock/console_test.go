@@ -236,7 +236,7 @@ func TestConsoleTakesTheFilesOfAPlainServer(t *testing.T) {
 		{"--server", own.Addr(), consoleFlags{ensembleFlags: ensembleFlags{servers: []string{own.Addr()}}}, false, false},
 	} {
 		e, o := &api.Ensemble{Login: &dial.Login{Servers: c.server}}, &c.flags
-		o.Ensembles = []*api.Ensemble{e}
+		o.Ensembles, o.conn = []*api.Ensemble{e}, *newResolver()
 		must(t, o.takeDefaultFiles(t.Context()))
 		if (e.From != "") != c.files || (o.Token != "") != c.files || o.TokenOnlyForFiles != c.onlyForFiles {
 			t.Errorf("%s: the files are %q, and the token is %q; only for them: %v", c.name, e.From, o.Token, o.TokenOnlyForFiles)

@@ -40,7 +40,7 @@ readiness.`,
 			case err != nil:
 				return err
 			case plain != "":
-				all := words.Client{Timeout: healthTime}.Status(cmd.Context(), []string{plain})
+				all := newResolver().Words(healthTime).Status(cmd.Context(), []string{plain})
 				if err := output.Status(cmd.OutOrStdout(), all, false); err != nil || all[0].State != words.Down {
 					return err
 				}

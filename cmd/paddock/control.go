@@ -16,7 +16,7 @@ import (
 	"paddock/internal/cli/zkserver"
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/probe/words"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/target"
 	"paddock/internal/server/admin"
 	"paddock/internal/sys/buildinfo"
 )
@@ -122,16 +122,16 @@ func foregroundCommand() *cobra.Command {
 var modeTime = 5 * time.Second
 
 func modeCommand() *cobra.Command {
-	var settings dial.Settings
+	var conn target.Resolver
 	cmd := instanceCommand("status", "print a server's client port and mode", func(cmd *cobra.Command, in *zkserver.Instance) error {
 		return in.Status(func(addr string, secure bool) (srvr words.Srvr) {
 			var err error
 			if secure {
 				// Few certificates name localhost, and Apache's script does not require it.
-				settings.SkipHostnameByDefault = isLoopbackOrWildcard(addr)
-				err = errors.Join(cmd.Flags().Set("tls", "true"), load(&settings))
+				conn.SkipHostnameByDefault = isLoopbackOrWildcard(addr)
+				err = errors.Join(cmd.Flags().Set("tls", "true"), load(&conn))
 			}
-			client := words.Client{TLS: settings.TLS(), Timeout: modeTime}
+			client := conn.Words(modeTime)
 			if err == nil {
 				srvr, err = client.Srvr(cmd.Context(), addr)
 			}
@@ -147,7 +147,7 @@ func modeCommand() *cobra.Command {
 			return srvr
 		})
 	})
-	connectFlags(cmd, &settings)
+	connectFlags(cmd, &conn, target.Anonymous)
 	return cmd
 }
 

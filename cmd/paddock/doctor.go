@@ -14,9 +14,7 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/doctor"
-	"paddock/internal/ops/znodes/dial"
 )
 
 const doctorHelp = `Check a server or an ensemble, and report problems, suggested fixes and skipped
@@ -52,10 +50,9 @@ func doctorCommand() *cobra.Command {
 			}
 			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
 			if len(opt.Files)+len(args)+len(ask.servers) == 0 {
-				if err := targetLocalServer(cmd.Context(), &opt); err != nil {
+				if err := ask.conn.Doctor(cmd.Context(), &opt); err != nil {
 					return err
 				}
-				opt.TLS = dial.LocalTLS(opt.TLS, localConfig())
 			}
 			return runDoctor(cmd, opt, ask.json)
 		},
@@ -63,31 +60,6 @@ func doctorCommand() *cobra.Command {
 	ask.define(cmd, 5*time.Second)
 	cmd.Flags().StringSliceVar(&opt.Skip, "skip", nil, "skip these `checks`: "+strings.Join(doctor.Checks, ", "))
 	return cmd
-}
-
-// targetLocalServer replaces the default address in opt if nothing listens there. It adds no file to an address
-// that works: the checks of the files load a second tree, and may change the exit status that a script relies on.
-func targetLocalServer(ctx context.Context, opt *doctor.Options) error {
-	if !isClosed(ctx, opt.Addrs[0]) {
-		if s, err := findLocalServer(); err == nil && s.Config != nil {
-			fmt.Fprintf(os.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor %s\n", s.Source)
-		}
-		return nil
-	}
-	s, err := useLocalServer(ctx, "its zoo.cfg or HOST:PORT")
-	switch {
-	case errors.Is(err, local.ErrSeveral):
-		return err
-	case err != nil: // the report says that the default is down
-		fmt.Fprintln(os.Stderr, "paddock:", err)
-	case s.Config != nil:
-		opt.Files, opt.Addrs, opt.Env = []string{s.Source}, nil, s.Getenv
-	case s.ClientAddr(opt.TLS != nil) == "":
-		return errors.New(needsTLS)
-	default:
-		opt.Addrs = []string{s.ClientAddr(opt.TLS != nil)}
-	}
-	return nil
 }
 
 func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {

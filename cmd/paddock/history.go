@@ -14,7 +14,6 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
 
@@ -165,7 +164,7 @@ func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.
 		if cmd.Flags().Changed("from") {
 			files, err = openPeriod(*from, since, until)
 		} else {
-			files, _, err = openLocalFiles(cmd.Context(), new(dial.Settings))
+			files, _, err = newResolver().LocalFiles(cmd.Context())
 		}
 		if err != nil && cmd.Name() == "get" && !cmd.Flags().Changed("from") {
 			err = fmt.Errorf("%w\n%s", err, liveGetHint(opt.Path))

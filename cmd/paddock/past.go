@@ -17,6 +17,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/target"
 )
 
 const momentHelp = `POINT is a point in time: a zxid (0x1f), a timestamp (2026-01-31T12:00:00Z; local time if
@@ -57,7 +58,7 @@ func openPeriod(from string, since, until past.Moment) (*past.Files, error) {
 		return nil, fmt.Errorf("%w; run the command as the server's user", err)
 	}
 	if err != nil {
-		return nil, &sourceError{err, " (--from names the server's zoo.cfg, its data directory or a backup)"}
+		return nil, target.BadSource(err)
 	}
 	files.Progress, files.Warn = terminal.NewProgress(os.Stderr), printWarning
 	return files, nil

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"paddock/internal/ops/target"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
 )
@@ -39,7 +40,7 @@ const etcVariable = "PADDOCK_TEST_ETC"
 // package check the wiring of the program, so they use real processes, sockets and disks.
 func TestMain(m *testing.M) {
 	useTestSRV()
-	etcDir = cmp.Or(os.Getenv(etcVariable), os.DevNull)
+	target.EtcDir = cmp.Or(os.Getenv(etcVariable), os.DevNull)
 	if os.Getenv(impatientVariable) == "" { // a stall of the machine would end these waits
 		flushTime, healthTime, modeTime = patience, patience, patience
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/target"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 )
@@ -30,13 +30,17 @@ func twoServers(t *testing.T) (first, second *servertest.Server) {
 func TestDefaultSourceMustBeTheServers(t *testing.T) {
 	t.Parallel()
 	first, second := twoServers(t)
-	files, login := &past.Files{DataDir: first.DataDir}, &dial.Login{Servers: second.Addr()}
-	must(t, checkDefaultSource(t.Context(), files, first.Addr(), &login.Settings))
-	must(t, checkDefaultSource(t.Context(), files, slowRelay(t, first.Addr()), &login.Settings)) // a forwarded port
-	for _, err := range []error{
-		checkDefaultSource(t.Context(), files, second.Addr(), &login.Settings),
-		checkSource(t.Context(), files, false, servertest.Connect(t, second.Addr()), login, "/config"),
-	} {
+	r := newResolver()
+	r.Open = func(string) (*past.Files, error) { return &past.Files{DataDir: first.DataDir}, nil }
+	r.Servers, r.Timeout = second.Addr(), patience
+	openDefault := func(addr string) error {
+		_, err := r.BackupFiles(t.Context(), &target.BackupSource{Server: addr})
+		return err
+	}
+	must(t, openDefault(first.Addr()))
+	must(t, openDefault(slowRelay(t, first.Addr()))) // a forwarded port
+	_, _, writeErr := r.OpenForWrite(t.Context(), first.DataDir, false, "/config")
+	for _, err := range []error{openDefault(second.Addr()), writeErr} {
 		if err == nil || !strings.Contains(err.Error(), "the default of --from") {
 			t.Errorf("got %v", err)
 		}
@@ -51,7 +55,7 @@ func TestDefaultSourceMustBeTheServers(t *testing.T) {
 	}
 	addr := first.Addr()
 	must(t, first.Stop())
-	must(t, checkDefaultSource(t.Context(), files, addr, &login.Settings))
+	must(t, openDefault(addr))
 }
 
 func TestNamedSourceOfAnotherServerGetsAWarning(t *testing.T) {

@@ -19,7 +19,6 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/history/undo"
-	"paddock/internal/ops/probe/control"
 	"paddock/proto"
 )
 
@@ -168,9 +167,6 @@ func (r *restoreFlags) review(ctx context.Context, plan backup.Restore) error {
 }
 
 func (r *restoreFlags) subtree(ctx context.Context) error {
-	if err := load(&r.login); err != nil {
-		return err
-	}
 	files, c, err := r.open(ctx, *r.from, r.at, r.at, r.path)
 	if err != nil {
 		return err
@@ -188,13 +184,9 @@ func (r *restoreFlags) offline(ctx context.Context, files *past.Files, opt backu
 }
 
 func (r *restoreFlags) online(ctx context.Context, files *past.Files, opt backup.RestoreOptions) (backup.Restore, error) {
-	if err := load(&r.login); err != nil {
+	if err := load(&r.conn); err != nil {
 		return backup.Restore{}, err
 	}
-	header := "ip"
-	for _, a := range r.login.Auth { // the admin server takes one, so the last wins
-		header = strings.TrimSpace(a.Scheme + " " + a.Data)
-	}
-	to := control.Admin{Servers: r.admin, Authorization: header, TLS: r.login.TLS(), AsOwner: true}
+	to := r.conn.Admin(r.admin)
 	return backup.RestoreOnline(ctx, files, r.at, to, opt)
 }

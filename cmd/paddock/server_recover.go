@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +16,7 @@ import (
 	"paddock/internal/config/shellenv"
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/target"
 	"paddock/internal/server/recovery"
 	"paddock/internal/sys/vfs"
 )
@@ -94,7 +94,7 @@ func whatItKnows(ctx context.Context, addr string) string {
 	if strings.HasPrefix(addr, ":") {
 		addr = "localhost" + addr
 	}
-	status, _ := words.Client{Timeout: 3 * time.Second}.StatusOf(ctx, addr)
+	status, _ := newResolver().Words(target.ProbeTime).StatusOf(ctx, addr)
 	switch status.State {
 	case words.Ready:
 		return "\nbut it serves as " + status.Mode + ", so its ensemble has a quorum: " +

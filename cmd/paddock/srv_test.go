@@ -48,7 +48,7 @@ func TestEachArgumentIsAConnectString(t *testing.T) {
 		"a, b , c":      "a:2181 b:2181 c:2181",
 		",":             "",
 	} {
-		addrs, err := serverAddrs(t.Context(), strings.Fields(args))
+		addrs, err := newResolver().Addrs(t.Context(), strings.Fields(args))
 		if strings.Join(addrs, " ") != want || (err != nil) != (want == "") {
 			t.Errorf("%s: %q, %v", args, addrs, err)
 		}

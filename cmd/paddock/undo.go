@@ -13,10 +13,9 @@ import (
 
 	"paddock/internal/cli/output"
 	"paddock/internal/cli/terminal"
-	"paddock/internal/config"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
-	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
@@ -70,12 +69,10 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 		return err
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := load(&w.login); err != nil {
-			return err
-		}
 		files, c, err := w.open(cmd.Context(), *from, s.Since, s.Until, args[0])
-		if err != nil && !w.namedSource && cmd.Context().Err() == nil {
-			files, c, err = w.openLocal(cmd.Context(), args[0], err)
+		if err != nil && !errors.As(err, new(*exitError)) && !w.namedSource && cmd.Context().Err() == nil {
+			files, c, err = w.conn.OpenLocalForWrite(cmd.Context(), args[0], err)
+			err = plainInterrupt(err)
 		}
 		if err != nil {
 			return err
@@ -95,7 +92,7 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 
 // writeFlags are those that undo and restore --path share.
 type writeFlags struct {
-	login        dial.Login
+	conn         target.Resolver
 	options      undo.Options
 	sessions     []proto.SessionID // only for undo; nil is all
 	dryRun, json bool
@@ -104,7 +101,7 @@ type writeFlags struct {
 }
 
 func (w *writeFlags) define(cmd *cobra.Command) {
-	connectFlags(cmd, &w.login)
+	connectFlags(cmd, &w.conn, target.Session)
 	f := cmd.Flags()
 	f.BoolVarP(&w.dryRun, "dry-run", "n", false, "only print what would change")
 	f.BoolVarP(&w.interactive, "interactive", "i", false, "show what will change, and ask before writing")
@@ -130,14 +127,10 @@ var errInputTaken = errors.New("--interactive and --from - both need standard in
 
 func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	w.namedSource = cmd.Flags().Changed("from")
+	if err := w.conn.CheckWriteFlags(w.namedSource, cmd.Flags().Changed("server")); err != nil {
+		return err
+	}
 	switch f := cmd.Flags(); {
-	case f.Changed("from") != f.Changed("server"): // a default could mix the data of two servers
-		missing := []string{"--from", "zoo.cfg"}
-		if w.namedSource {
-			missing = []string{"--server", "HOST:PORT"}
-		}
-		const advice = "give both --from (the files to read) and --server (the server to write to)"
-		return fmt.Errorf("%s, for example:\n  %s", advice, exampleCommand(os.Args[1:], missing...))
 	case w.interactive && f.Lookup("from").Value.String() == "-":
 		return errInputTaken
 	case w.options.MaxRaise < 1 || f.Changed("max-request") && w.options.MaxRequest < 1:
@@ -146,39 +139,14 @@ func (w *writeFlags) checkWrite(cmd *cobra.Command, path string) error {
 	return undo.CheckPath(path)
 }
 
-// open opens the files and a session, and checks that they belong together. The login must be loaded.
+// open opens the files and a session.
 func (w *writeFlags) open(ctx context.Context, from string, since, until past.Moment, path string) (*past.Files, *zk.Client, error) {
-	files, err := openPeriod(from, since, until)
-	if err != nil {
+	if err := load(&w.conn); err != nil {
 		return nil, nil, err
 	}
-	if !w.namedSource { // so the user has not given --server either
-		w.login.ExpectLocalServer(files.Config)
-	}
-	c, err := w.login.Dial(ctx)
-	if err != nil {
-		return nil, nil, plainInterrupt(err)
-	}
-	if err := checkSource(ctx, files, w.namedSource, c, &w.login, path); err != nil {
-		c.Close()
-		return nil, nil, plainInterrupt(err)
-	}
-	if !w.namedSource && from == config.DefaultDataDir(os.Getenv) {
-		announceDefaultDir(from)
-	}
-	return files, c, nil
-}
-
-// openLocal is open for the local server, after the defaults have failed with defaultErr.
-func (w *writeFlags) openLocal(ctx context.Context, path string, defaultErr error) (*past.Files, *zk.Client, error) {
-	s, err := useLocalServer(ctx, "--from (its zoo.cfg) and --server (its address)")
-	if err != nil {
-		return nil, nil, explainLookup(defaultErr, err, fromAndServerAdvice(dial.DefaultServer))
-	}
-	if err := logInToLocalServer(&w.login, s); err != nil {
-		return nil, nil, err
-	}
-	return w.open(ctx, s.Source, past.Moment{}, past.Moment{}, path)
+	w.conn.Open = func(source string) (*past.Files, error) { return openPeriod(source, since, until) }
+	files, c, err := w.conn.OpenForWrite(ctx, from, w.namedSource, path)
+	return files, c, plainInterrupt(err)
 }
 
 // write writes the znodes that read gets from the files.
@@ -192,7 +160,7 @@ func (w *writeFlags) write(ctx context.Context, files *past.Files, c *zk.Client,
 	if err != nil {
 		return plainInterrupt(err)
 	}
-	w.options.Progress, w.options.Digests = terminal.NewProgress(os.Stderr), w.login.Digests()
+	w.options.Progress, w.options.Digests = terminal.NewProgress(os.Stderr), w.conn.Digests()
 	w.options.MaxBuffer = files.MaxBuffer()
 	w.options.Preview = w.dryRun || w.interactive
 	plan, err := r.approvedPlan(ctx, target)
@@ -205,7 +173,7 @@ func (w *writeFlags) write(ctx context.Context, files *past.Files, c *zk.Client,
 		}
 	}
 	if w.dryRun && !w.json {
-		defer output.UndoScope(os.Stderr, plan, w.login.Servers)
+		defer output.UndoScope(os.Stderr, plan, w.conn.Servers)
 	}
-	return output.UndoPlan(os.Stdout, target, plan, authors, w.login.Servers, w.dryRun, w.json)
+	return output.UndoPlan(os.Stdout, target, plan, authors, w.conn.Servers, w.dryRun, w.json)
 }

@@ -101,7 +101,7 @@ func (r *review) approvedPlan(ctx context.Context, target *undo.Target) (*undo.P
 	changes := newChanges(plan, seen)
 	for {
 		warnings := len(r.warned)
-		fmt.Fprintf(os.Stderr, "Planned for %s: %s\n", r.login.Servers, output.UndoSummary(plan))
+		fmt.Fprintf(os.Stderr, "Planned for %s: %s\n", r.conn.Servers, output.UndoSummary(plan))
 		output.FirstLines(os.Stderr, changes)
 		if r.interactive {
 			err = confirm(ctx, r.prompt)

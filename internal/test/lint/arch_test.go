@@ -28,7 +28,7 @@ func group(pkg string) string {
 // subject returns the place of a package of ops among its subjects, from the bottom up.
 func subject(pkg string) int {
 	name, _, _ := strings.Cut(strings.TrimPrefix(pkg, "internal/ops/"), "/")
-	return slices.Index([]string{"progress", "evidence", "znodes", "probe", "history", "local"}, name)
+	return slices.Index([]string{"progress", "evidence", "znodes", "probe", "history", "local", "target"}, name)
 }
 
 // mayImport reports whether the package from may import the package to.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package target
 
 import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,6 +22,11 @@ type sourceError struct {
 
 func (e *sourceError) Error() string { return e.cause.Error() + e.advice }
 func (e *sourceError) Unwrap() error { return e.cause }
+
+// BadSource adds advice to the error from opening a value of --from.
+func BadSource(err error) error {
+	return &sourceError{err, " (--from names the server's zoo.cfg, its data directory or a backup)"}
+}
 
 // explainLookup returns the error of a command that can use neither its defaults nor a local server.
 // defaultErr may be nil. The advice is shown only if no server was found; otherwise lookupErr lists the choices.
@@ -51,15 +55,15 @@ func explainLookup(defaultErr, lookupErr error, advice string) error {
 }
 
 // fromAdvice shows how to repeat the current command with --from.
-func fromAdvice() string {
+func (r *Resolver) fromAdvice() string {
 	return "Specify the server's configuration file, for example:\n  " +
-		exampleCommand(os.Args[1:], "--from", "zoo.cfg")
+		exampleCommand(r.Args, "--from", "zoo.cfg")
 }
 
 // fromAndServerAdvice is like fromAdvice, for a command that also needs --server.
-func fromAndServerAdvice(addr string) string {
+func (r *Resolver) fromAndServerAdvice(addr string) string {
 	return "Specify the server's configuration file and address, for example:\n  " +
-		exampleCommand(os.Args[1:], "--from", "zoo.cfg", "--server", addr)
+		exampleCommand(r.Args, "--from", "zoo.cfg", "--server", addr)
 }
 
 // exampleCommand returns a command line with args and the added flags. It keeps the user's flags, so that a dry run

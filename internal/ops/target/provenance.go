@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package target
 
 import (
 	"context"
@@ -16,11 +16,11 @@ import (
 	"paddock/zk"
 )
 
-// provenanceTime bounds each answer of a server that is asked only whose files these are.
-const provenanceTime = 3 * time.Second
+// ProbeTime bounds each request that only identifies a server.
+const ProbeTime = 3 * time.Second
 
 func provenanceWords(settings *dial.Settings) words.Client {
-	return words.Client{TLS: settings.ServerTLS(), Timeout: provenanceTime}
+	return words.Client{TLS: settings.ServerTLS(), Timeout: ProbeTime}
 }
 
 // checkDefaultSource refuses the default of --from if a server runs at addr on other files.
@@ -45,8 +45,8 @@ func errNotDefault(files *past.Files, addr string) error {
 }
 
 // checkSource comes before a session writes what files have at path.
-func checkSource(ctx context.Context, files *past.Files, named bool, c *zk.Client, login *dial.Login, path string) error {
-	found, err := provenance.Relate(ctx, files, provenance.OfSession(c, provenanceWords(&login.Settings), path))
+func (r *Resolver) checkSource(ctx context.Context, files *past.Files, named bool, c *zk.Client, path string) error {
+	found, err := provenance.Relate(ctx, files, provenance.OfSession(c, r.Words(ProbeTime), path))
 	if err != nil {
 		return err
 	}
@@ -56,9 +56,9 @@ func checkSource(ctx context.Context, files *past.Files, named bool, c *zk.Clien
 	}
 	switch found.For(use) {
 	case evidence.Refuse:
-		return errNotDefault(files, login.Servers)
+		return errNotDefault(files, r.Servers)
 	case evidence.Warn:
-		printWarning(found.Err(files.String(), login.Servers).Error())
+		r.warn(found.Err(files.String(), r.Servers).Error())
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package target
 
 import (
 	"cmp"
@@ -18,24 +18,33 @@ import (
 	"paddock/internal/ops/probe/words"
 )
 
-// findAdminServer chooses the server for a command without --admin. After an error, c still has the default.
-func (c *controlFlags) findAdminServer(ctx context.Context) error {
+// Admin returns a client for the admin servers in --admin.
+func (r *Resolver) Admin(servers []string) control.Admin {
+	header := "ip"
+	for _, a := range r.Auth { // the admin server takes one, so the last wins
+		header = strings.TrimSpace(a.Scheme + " " + a.Data)
+	}
+	return control.Admin{Servers: servers, Authorization: header, TLS: r.TLS(), AsOwner: true}
+}
+
+// FindAdmin chooses the server for a command without --admin. After an error, c still has the default.
+func (r *Resolver) FindAdmin(ctx context.Context, c *control.Admin) error {
 	if _, err := c.DataDir(ctx); err == nil || errors.Is(err, control.ErrNotPaddock) {
 		return nil
 	}
-	if u, err := c.Locate(ctx, provenanceWords(&c.settings), "127.0.0.1:2181"); err == nil {
+	if u, err := c.Locate(ctx, r.Words(ProbeTime), defaultAddr); err == nil {
 		c.Servers = []string{u.String()}
 		return nil
 	}
-	s, err := useLocalServer(ctx, "--admin")
+	s, err := r.useLocalServer(ctx, "--admin")
 	if err != nil {
 		return err
 	}
-	u, err := c.adminURLOf(ctx, s)
+	u, err := adminURLOf(ctx, *c, s)
 	if err != nil {
 		return err
 	}
-	found := c.Admin
+	found := *c
 	found.Servers = []string{u.String()}
 	dir, err := found.DataDir(ctx)
 	if err != nil {
@@ -44,14 +53,14 @@ func (c *controlFlags) findAdminServer(ctx context.Context) error {
 	if !config.SameFile(dir, s.DataDir) {
 		return fmt.Errorf("%s belongs to another server: give this one a free admin.serverPort", u.Host)
 	}
-	c.Admin = found
+	*c = found
 	return nil
 }
 
 // adminURLOf asks the server, which takes another port if its own is in use. Without a plain client port,
 // it goes by the configuration.
-func (c *controlFlags) adminURLOf(ctx context.Context, s *local.Server) (*url.URL, error) {
-	u, err := c.Locate(ctx, words.Client{Timeout: provenanceTime}, s.ClientAddr(false))
+func adminURLOf(ctx context.Context, c control.Admin, s *local.Server) (*url.URL, error) {
+	u, err := c.Locate(ctx, words.Client{Timeout: ProbeTime}, s.ClientAddr(false))
 	if err == nil || s.Config == nil {
 		return u, err
 	}
