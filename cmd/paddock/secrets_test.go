@@ -95,7 +95,7 @@ func TestRunningServerShowsNoSecret(t *testing.T) {
 			t.Errorf("%s: %q, %v", word, shown[word], err)
 		}
 	}
-	if err := c.AddAuth(ctx, "unknown", []byte(canary)); !errors.Is(err, zk.ErrAuthFailed) {
+	if err := c.AddAuth(ctx, "unknown:"+canary, []byte(canary)); !errors.Is(err, zk.ErrAuthFailed) {
 		t.Errorf("an unknown scheme: %v", err)
 	}
 	s.Log.Await(t, "authentication with scheme")

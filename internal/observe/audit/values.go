@@ -44,10 +44,13 @@ func Users(ids []proto.ClientInfo) string {
 	return strings.Join(names, ",")
 }
 
-// ACL returns list without the hashes of passwords. As with Apache's server, nothing separates the entries.
+// ACL returns list without passwords or their hashes. As with Apache's server, nothing separates the entries.
 func ACL(list []proto.ACL) string {
 	var b strings.Builder
 	for _, e := range acl.Redact(list) {
+		if e.Scheme == acl.Auth { // the server ignores this id, and people write USER:PASSWORD there
+			e.ID = ""
+		}
 		b.WriteString(acl.EntryText(e))
 	}
 	return b.String()

@@ -5,6 +5,7 @@ package pipeline
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"paddock/internal/observe/usage"
@@ -42,7 +43,8 @@ func (c *Client) auth(q *call) (ok bool, why string) {
 	if jute.IsNull(a.Scheme) {
 		return false, c.authFailed("authentication with scheme (null) failed")
 	}
-	return false, c.authFailed(fmt.Sprintf("authentication with scheme %+.64q failed", a.Scheme))
+	scheme, _, _ := strings.Cut(a.Scheme, ":") // a mistyped addauth sends USER:PASSWORD as the scheme
+	return false, c.authFailed(fmt.Sprintf("authentication with scheme %+.64q failed", scheme))
 }
 
 func (s *shared) countEnsembleName(name []byte, granted bool) {

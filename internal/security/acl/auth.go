@@ -122,6 +122,9 @@ func (a *Authority) PublicNames(ids []ID) (names []proto.ClientInfo) {
 // with another algorithm, and several algorithms have the same size.
 func (a *Authority) mayBeSecret(id string) bool {
 	user, hash, _ := strings.Cut(id, ":")
+	if strings.Contains(user, "\ufffd") { // the name may have changed on its way here, so its hash proves nothing
+		return true
+	}
 	if a.noHash != nil || len(hash) != base64.StdEncoding.EncodedLen(a.hash.Size()) {
 		return true
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/jute"
 	"paddock/proto"
 )
 
@@ -159,6 +160,15 @@ func TestPublicNamesHideASecretOfAnyAlgorithm(t *testing.T) {
 		if got := with(c.leader).PublicNames(ids)[0].User; got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestPublicNamesHideASecretThatChangedInTransit(t *testing.T) {
+	a := full(t, func(*Options) {})
+	ids, _ := a.Authenticate(Digest, []byte("secret😀"), "", nil)
+	ids[0].ID = jute.Normalize([]byte(ids[0].ID)) // as the leader decodes it
+	if got := a.PublicNames(ids)[0].User; got != "" {
+		t.Errorf("got %q", got)
 	}
 }
 
