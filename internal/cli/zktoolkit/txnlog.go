@@ -186,7 +186,7 @@ func (t *logTool) chop(zxid string) error {
 	if err := t.printHeader(); err != nil {
 		return err
 	}
-	n, err := storage.ChopLog(vfs.OS, t.path, fmt.Sprintf("%s.chopped%d", t.path, last), proto.Zxid(last))
+	n, err := storage.ChopLog(vfs.OS, t.path, fmt.Sprintf("%s.chopped%d", t.path, last), proto.Zxid(last), os.ModePerm)
 	switch {
 	case errors.Is(err, storage.ErrNoSuchZxid):
 		t.printf("This log does not contain zxid %x\nGot exception: Failed to chop %s\n", last, filepath.Base(t.path))

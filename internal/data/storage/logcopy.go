@@ -27,13 +27,17 @@ type LogCopy struct {
 // CopyLog writes a log with the entries that fill adds, and the permissions of the file
 // original. The log gets the name path once it is durable. If fill fails, nothing is left.
 func CopyLog(fsys vfs.FS, original, path string, fill func(*LogCopy) error) error {
+	return copyLog(fsys, original, path, os.ModePerm, fill)
+}
+
+func copyLog(fsys vfs.FS, original, path string, maxPerm os.FileMode, fill func(*LogCopy) error) error {
 	info, err := fsys.Stat(original)
 	if err != nil {
 		return err
 	}
 	dir := filepath.Dir(path)
 	tmp := filepath.Join(dir, "tmp-log."+rand.Text())
-	h, err := fsys.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Perm)
+	h, err := fsys.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Perm&maxPerm)
 	if err != nil {
 		return err
 	}
@@ -82,8 +86,9 @@ var ErrNoSuchZxid = errors.New("no such transaction")
 
 // ChopLog copies the entries of the log original up to last to path, and returns their number.
 // Damage after that entry does not matter.
-func ChopLog(fsys vfs.FS, original, path string, last proto.Zxid) (entries int, err error) {
-	err = CopyLog(fsys, original, path, func(c *LogCopy) error {
+// The copy gets those of the original's permissions that are in maxPerm.
+func ChopLog(fsys vfs.FS, original, path string, last proto.Zxid, maxPerm os.FileMode) (entries int, err error) {
+	err = copyLog(fsys, original, path, maxPerm, func(c *LogCopy) error {
 		_, err := ScanLog(fsys, original, upTo(last, c.Add), nil)
 		if err != nil && err != errReached {
 			return err

@@ -60,7 +60,7 @@ func TestScanLongEntries(t *testing.T) {
 func TestChopOnFullDisk(t *testing.T) {
 	disk := vfs.NewFaulty(memWithLog(t, logOfSizes(5, 5)))
 	disk.SetRoom(20)
-	_, err := ChopLog(disk, "/d/log.1", "/d/out", 2)
+	_, err := ChopLog(disk, "/d/log.1", "/d/out", 2, 0o600)
 	if left, _ := disk.ReadDir("/d"); err == nil || len(left) != 1 {
 		t.Errorf("error %v, files %v", err, left)
 	}

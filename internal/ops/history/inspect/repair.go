@@ -63,7 +63,7 @@ func ChopLog(ctx context.Context, log *past.Files, at past.Moment, output string
 	if err != nil {
 		return Copy{}, err
 	}
-	n, err := storage.ChopLog(log.FS(ctx), log.DataDir, output, last)
+	n, err := storage.ChopLog(log.FS(ctx), log.DataDir, output, last, 0o600)
 	if err != nil {
 		return Copy{}, fmt.Errorf("chopping %s at %s: %w", log, last, err)
 	}
