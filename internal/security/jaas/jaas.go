@@ -13,7 +13,6 @@ package jaas
 import (
 	"fmt"
 	"net/url"
-	"os"
 	"strings"
 
 	"paddock/internal/sys/textfile"
@@ -34,7 +33,7 @@ type Entry struct {
 // The properties user.home, user.name, user.dir, java.io.tmpdir and file.separator have defaults.
 func LoadWith(path string, properties map[string]string) (File, error) {
 	path = Path(path)
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadRaw(path)
 	if err != nil {
 		return nil, fmt.Errorf("JAAS file: %w", err)
 	}

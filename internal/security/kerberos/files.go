@@ -15,6 +15,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
 	"paddock/internal/security/jaas"
+	"paddock/internal/sys/textfile"
 )
 
 // anyPrincipal lets an Acceptor use every principal of its keytab.
@@ -41,7 +42,7 @@ func sameName(a, b string) bool { return strings.EqualFold(a, b) }
 // readKeytab returns the keys of principal that have one of the given types, the newest first.
 // Those in another spelling follow, since they may be another principal's. There is at least one.
 func readKeytab(path, principal string, permitted []int32) (*keytab.Keytab, error) {
-	data, err := os.ReadFile(path)
+	data, err := textfile.ReadRaw(path)
 	if err != nil {
 		return nil, fmt.Errorf("keytab: %w", err)
 	}
@@ -80,7 +81,7 @@ func readCache(path, principal string) (t ticket, owner string, err error) {
 	if kind := cacheType.FindString(path); kind != "" {
 		return t, "", fmt.Errorf("ticket caches of type %s are not supported; use kinit -c FILE:path", strings.TrimSuffix(kind, ":"))
 	}
-	data, err := os.ReadFile(path)
+	data, err := textfile.ReadRaw(path)
 	if err != nil {
 		return t, "", fmt.Errorf("ticket cache: %w", err)
 	}

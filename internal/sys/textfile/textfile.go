@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -40,18 +39,17 @@ func Check(data []byte) error {
 	return nil
 }
 
-// Read returns the text of a file, as NewReader decodes it.
+// Read returns the text of a file, as NewReader decodes it. It has the size limit of ReadRaw.
 func Read(name string) ([]byte, error) {
-	f, err := os.Open(name)
+	data, err := ReadRaw(name)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	text, err := io.ReadAll(NewReader(f))
-	if err == errUTF32 || err == errDamaged {
+	text, err := io.ReadAll(NewReader(bytes.NewReader(data)))
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return text, err
+	return text, nil
 }
 
 // NewReader returns the text of r without a byte order mark, and turns UTF-16 into UTF-8.

@@ -78,7 +78,7 @@ func (c *chain) readManifest(ctx context.Context, name string) (m *manifest.Mani
 		return nil, "", err
 	}
 	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, 64<<20))
+	text, err := io.ReadAll(io.LimitReader(r, manifest.MaxSize))
 	if err != nil {
 		return nil, "", err
 	}

@@ -71,13 +71,16 @@ func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 			continue
 		}
 		path := filepath.Join(dir, info.Name)
+		if info.Size > MaxSize {
+			r.badManifest(path, fmt.Errorf("the manifest is larger than %d MiB", MaxSize>>20))
+			continue
+		}
 		text, err := vfs.ReadFile(fsys, path)
 		if err != nil {
 			return nil, err
 		}
 		if m, err := Decode(text); err != nil {
-			r.Flaws = append(r.Flaws, &Flaw{Name: info.Name, Text: fmt.Sprintf("%s: %v (if you remove this manifest, "+
-				"the other files are used without being checked against it)", path, err)})
+			r.badManifest(path, err)
 		} else {
 			all = append(all, m)
 			r.merge(m)
@@ -98,6 +101,12 @@ func Check(fsys vfs.FS, dir string, line progress.Reporter) (*Report, error) {
 		}
 	}
 	return r, nil
+}
+
+func (r *Report) badManifest(path string, err error) {
+	text := fmt.Sprintf("%s: %v (if you remove this manifest, "+
+		"the other files are used without being checked against it)", path, err)
+	r.Flaws = append(r.Flaws, &Flaw{Name: filepath.Base(path), Text: text})
 }
 
 func (r *Report) merge(m *Manifest) {

@@ -22,6 +22,9 @@ import (
 // Name is that of the manifest in a directory. It sorts before the other files, so a copy that breaks off has it.
 const Name = "backup.json"
 
+// MaxSize limits a manifest, in bytes. It has room for about 250,000 files.
+const MaxSize = 64 << 20
+
 // version changes only if older readers must refuse the manifest. They ignore new fields.
 const version = 1
 

@@ -4,9 +4,15 @@ package manifest
 
 import (
 	"bytes"
+	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
+
+	"paddock/internal/ops/progress"
+	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 var example = Manifest{Version: version, Time: time.Unix(1e9, 0).UTC(), After: new(Zxid(3)), Last: 0x1000000af, Marks: map[string]string{"digests": "7"},
@@ -43,4 +49,11 @@ func FuzzDecode(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestLargeManifestIsNotRead(t *testing.T) {
+	r, err := Check(vfs.OS, filepath.Dir(testutil.LargeFile(t, Name, MaxSize+1)), progress.None)
+	if err != nil || len(r.Flaws) != 1 || !strings.Contains(r.Flaws[0].Text, "larger than 64 MiB") {
+		t.Errorf("%+v, %v", r, err)
+	}
 }
