@@ -11,7 +11,8 @@ export function authorOf({ login, loginAddress, user, address, session }) {
   const [name, place] = loginAddress ? [login && shownLogin(login), loginAddress] : [user, address];
   if (!name && !place) return session && h('span', { class: 'muted' }, `session ${session}`);
   const way = login?.startsWith('token:') ? ' with the console’s token' : ' in the console'; // such a name proves nothing
-  return [name, h('span', { class: name && 'muted' }, name && place && ' at ', place), loginAddress && h('span', { class: 'hint' }, way)];
+  const isolated = name && h('bdi', {}, name); // a right-to-left override in it must not reverse the address
+  return [isolated, h('span', { class: name && 'muted' }, name && place && ' at ', place), loginAddress && h('span', { class: 'hint' }, way)];
 }
 
 /** @param {string} login */
