@@ -214,7 +214,7 @@ func (s *shell) run(ctx context.Context, cmd *command, words []string) error {
 		if servers, chroot, _ := zk.ParseServers(s.login.Servers); chroot != "" {
 			whole := *s
 			whole.login.Servers, whole.base, whole.c = strings.Join(servers, ","), chroot, nil
-			whole.session = session{closed: s.closed, added: s.added}
+			whole.session = session{fromStdin: s.fromStdin, closed: s.closed, added: s.added}
 			defer whole.close()
 			s = &whole
 		}

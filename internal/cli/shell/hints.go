@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
@@ -93,7 +94,7 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 			hint = "To replace the data of the znode, use `set`."
 		}
 	case zk.ErrNotEmpty:
-		hint = fmt.Sprintf("`deleteall %s` deletes the znode and all below it. With -n it only lists them.", asWord(e.Path))
+		hint = fmt.Sprintf("`deleteall %s` deletes the znode and all below it. With -n it only lists them.", s.quote(e.Path))
 	case zk.ErrNoAuth:
 		hint = permissionHint(cmd, e)
 	case zk.ErrInvalidACL:
@@ -101,7 +102,7 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 			hint = "The scheme auth needs a login. " + loginHint
 		}
 	case zk.ErrBadVersion:
-		hint = versionHint(cmd, e.Path)
+		hint = s.versionHint(cmd, e.Path)
 	case zk.ErrBadArguments:
 		hint = "Check the path. The root and the server's own znodes under /zookeeper cannot be deleted."
 		if cmd.name == "reconfig" {
@@ -148,9 +149,9 @@ func (s *shell) missingHint(ctx context.Context, cmd *command, a *arguments, mis
 	case "create":
 		return fmt.Sprintf("The parent %s does not exist. `create -p` also creates the missing parents.", path.Dir(missing))
 	case "set", "edit":
-		return fmt.Sprintf("Create the znode first, with `create -p %s`.", asWord(missing))
+		return fmt.Sprintf("Create the znode first, with `create -p %s`.", s.quote(missing))
 	}
-	return fmt.Sprintf("`ls %s` shows which znodes exist.", asWord(ancestor))
+	return fmt.Sprintf("`ls %s` shows which znodes exist.", s.quote(ancestor))
 }
 
 // isMissing reports whether the server says that there is no such znode.
@@ -169,25 +170,33 @@ func permissionHint(cmd *command, e *zk.Error) string {
 	return "An ACL does not allow that. `whoami` shows who you are. " + loginHint
 }
 
-func versionHint(cmd *command, path string) string {
+func (s *shell) versionHint(cmd *command, path string) string {
 	switch cmd.name {
 	case "reconfig":
 		return "The configuration's version does not match -v. `config` shows the current version."
 	case "setAcl":
 		return fmt.Sprintf("The ACL's version does not match -v. `getAcl -s %s` shows the current aclVersion.",
-			asWord(path))
+			s.quote(path))
 	case "check":
-		return fmt.Sprintf("`get -s %s` shows the current dataVersion.", asWord(path))
+		return fmt.Sprintf("`get -s %s` shows the current dataVersion.", s.quote(path))
 	case "set", "delete":
 		return fmt.Sprintf("The znode's version does not match -v. `get -s %s` shows the current dataVersion.",
-			asWord(path))
+			s.quote(path))
 	}
 	return "The change was rejected because another client modified the znode first. Check the znode, and try again."
 }
 
 func helpHint(cmd *command) string { return fmt.Sprintf("`%s --help` explains the command.", cmd.name) }
 
-// asWord returns a path as one has to type it.
+// quote returns a path as one has to type it where the current command came from.
+func (s *shell) quote(path string) string {
+	if s.fromStdin {
+		return asWord(path)
+	}
+	return shellenv.Quote(path)
+}
+
+// asWord quotes a path for the prompt.
 func asWord(path string) string {
 	path = strings.ReplaceAll(path, `\`, `\\`)
 	switch {

@@ -38,6 +38,7 @@ func TestHints(t *testing.T) {
 		for command, want := range map[string]string{
 			"create /app/db/host x":                     "The parent /app/db does not exist. `create -p`",
 			"get /a/b/c/d":                              "`ls /a` shows",
+			"set /a;b x":                                "`create -p '/a;b'`",
 			"set /none x":                               "`create -p /none`",
 			"-server " + addr + "/team ls /":            "The chroot /team does not exist",
 			"-server " + addr + "/t create /a":          "The chroot /t does not exist",

@@ -63,12 +63,14 @@ func runHistory(_ context.Context, s *shell, _ *arguments) error {
 
 var (
 	digestEntry = regexp.MustCompile(`\bdigest:([^:,]*:[^,]*):`) // its group is the id
+	authEntry   = regexp.MustCompile(`\b(auth:[^:,\s]+:)[^,]*:`)
 	digestLogin = regexp.MustCompile(`(?s)^(\s*addauth\s+digest\s+['"]?[^:]*:).*`)
 )
 
-// maskPasswords replaces the password of addauth, and one in the place of an ACL's hash, with an x.
+// maskPasswords replaces the password of addauth, and one in an ACL, with an x.
 func maskPasswords(line string) string {
 	line = digestLogin.ReplaceAllString(line, "${1}x")
+	line = authEntry.ReplaceAllString(line, "${1}x:")
 	return digestEntry.ReplaceAllStringFunc(line, func(text string) string {
 		entry := zk.ACL{Scheme: acl.Digest, ID: digestEntry.FindStringSubmatch(text)[1]}
 		return acl.EntryText(acl.MaskPasswords([]zk.ACL{entry})[0])

@@ -89,10 +89,15 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 	if _, ok, err := s.c.Exists(ctx, path); err != nil {
 		return err
 	} else if !ok {
-		return hintError{badf("%s does not exist.", a.word(0)), fmt.Sprintf("Create the znode first, with `create -p %s`.", asWord(a.word(0)))}
+		return hintError{badf("%s does not exist.", a.word(0)), fmt.Sprintf("Create the znode first, with `create -p %s`.", s.quote(a.word(0)))}
 	}
-	if err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value); err != nil {
+	opened, err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value)
+	if err != nil {
 		return err
+	}
+	if opened {
+		s.warn("warning: any client can change the new quota, because copying the ACL of %s needs the admin "+
+			"permission. Protect it with `setAcl -R %s ACL`.", proto.QuotaPath, s.quote(proto.QuotaPath+path))
 	}
 	if option == 'N' || option == 'B' { // the protocol does not tell a client whether the key is set
 		s.warn("note: a hard quota refuses writes only with enforceQuota=true. " +

@@ -18,16 +18,17 @@ import (
 // session is the state shared by the commands from standard input.
 type session struct {
 	fromStdin bool
-	closed    bool              // by the command close
-	ended     bool              // by the command quit, or by -stop-on-error
-	added     []dial.Credential // by addauth; they end with the session
-	watches   []<-chan zk.Event // their events are printed
-	muted     bool              // by printwatches off
-	history   []string          // the lines that had a command
-	lines     *bufio.Reader     // stdin; nil before the first read
-	linesRead int               // up to the end of the command that runs
-	firstLine int               // the number of that command's first line
-	pending   chan line         // gets the result of the read that is under way, if there is one
+	closed    bool                 // by the command close
+	ended     bool                 // by the command quit, or by -stop-on-error
+	added     []dial.Credential    // by addauth; they end with the session
+	watches   []<-chan zk.Event    // their events are printed
+	muted     bool                 // by printwatches off
+	history   []string             // the lines that had a command
+	lines     *bufio.Reader        // stdin; nil before the first read
+	input     textfile.EntryReader // limits each command of a script
+	linesRead int                  // up to the end of the command that runs
+	firstLine int                  // the number of that command's first line
+	pending   chan line            // gets the result of the read that is under way, if there is one
 
 	interactive bool                   // stdin is a terminal; only then are the next fields set
 	states      <-chan zk.SessionEvent // nil once the session has ended
@@ -36,6 +37,9 @@ type session struct {
 	question    string // replaces the prompt while a command waits for an answer
 	declined    bool   // the answer was no, which drops the rest of a paste
 }
+
+// maxCommand limits a command of a script, in bytes, unless jute.maxbuffer calls for more. Only tests change it.
+var maxCommand int64 = 64 << 20
 
 // line is a line of standard input. The last one has an error, normally io.EOF.
 type line struct {
@@ -77,9 +81,13 @@ func (s *shell) readCommand(ctx context.Context) line {
 	if s.interactive {
 		return s.readLine(ctx)
 	}
+	s.input.Next()
 	var text strings.Builder
 	for open := ""; ; {
 		l := s.readLine(ctx)
+		if l.err != nil && l.err != io.EOF {
+			return line{err: l.err}
+		}
 		text.WriteString(strings.Replace(l.text, "\r\n", "\n", 1)) // as in a paste
 		quote := openQuote(open + l.text)
 		if quote == 0 || l.err != nil {
@@ -197,7 +205,9 @@ func (s *shell) startRead() chan line {
 	if s.lines == nil {
 		in := s.in
 		if s.fromStdin && !s.interactive {
-			in = textfile.NewReader(in)
+			limit := max(maxCommand, 2*int64(s.login.MaxRequest())) // base64 and backslashes lengthen a value
+			s.input = textfile.EntryReader{R: textfile.NewReader(in), Max: limit}
+			in = &s.input
 		}
 		s.lines = bufio.NewReader(in)
 	}

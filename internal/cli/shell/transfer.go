@@ -60,6 +60,11 @@ func runImport(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	s.warnOf(d)
+	const framing = 64 // of a request
+	if d.Largest+framing > s.login.MaxRequest() {
+		s.warn("warning: the largest znode has %d bytes. Unless the servers' jute.maxbuffer is above %d, "+
+			"the import stops there.", d.Largest, d.Largest+framing)
+	}
 	if err := s.checkImport(ctx, a, d); err != nil {
 		d.Close()
 		return err
@@ -70,10 +75,14 @@ func runImport(ctx context.Context, s *shell, a *arguments) error {
 	return s.store(ctx, a, d, d.Root)
 }
 
+// maxEntry limits an entry of an import, in bytes, unless jute.maxbuffer calls for more. It is high because
+// the shell cannot see the servers' own jute.maxbuffer.
+const maxEntry = 256 << 20
+
 // parseFile reads a file, or stdin for "-".
 func (s *shell) parseFile(ctx context.Context, name string) (*subtree.Dump, error) {
 	return readFile(ctx, s, name, func(in io.Reader) (*subtree.Dump, error) {
-		d, err := subtree.Parse(ctx, in)
+		d, err := subtree.Parse(ctx, in, max(maxEntry, subtree.EntrySize(s.login.MaxRequest())))
 		if err != nil {
 			refusal := badf("Cannot import %s: %v", name, err)
 			return nil, cmp.Or(ctx.Err(), refusal)
@@ -118,7 +127,7 @@ func (s *shell) apply(ctx context.Context, plan *subtree.Copy, dry bool) error {
 	for _, lost := range plan.Lost {
 		s.warn("warning: %v The copy continues without that counter, so its sequence numbers will repeat.", withRemedy(lost))
 	}
-	if text := plan.Cost().Warning(); text != "" {
+	for _, text := range plan.Warnings() {
 		s.warn("warning: %s", text)
 	}
 	if dry {

@@ -29,6 +29,9 @@ type slot struct {
 	differs bool  // in its data
 	placed  bool  // it exists after the steps so far
 	step    int   // its index in Copy.writes, or -1
+
+	aclKnown  bool // protected is valid, or is being read
+	protected bool // its ACL after the steps so far is not open
 }
 
 // compare makes the steps of the copy. It holds only a window of slots, and their ancestors.
@@ -94,6 +97,9 @@ func (p *Copy) decide(ctx context.Context, slots []*slot) error {
 			return err
 		}
 	}
+	if err := p.readParentACLs(ctx, slots); err != nil {
+		return err
+	}
 	for _, s := range slots {
 		if s.doomed && s.found != nil {
 			if err := p.deletes.Add(step{Znode: Znode{Path: s.path, Seen: s.found.Versions()}, Children: s.found.Stat.NumChildren}); err != nil {
@@ -127,6 +133,42 @@ func (s *slot) read(ctx context.Context, c *zk.Client) error {
 	return nil
 }
 
+// defaultsToOpen reports whether s would be created with an open ACL that the user has not asked for.
+func (p *Copy) defaultsToOpen(s *slot) bool {
+	isNew, hasACL := s.found == nil || s.doomed, s.want != nil && s.want.ACL != nil
+	return isNew && !hasACL && !p.opt.NoACL && s.parent != nil
+}
+
+// readParentACLs finds out whether the existing parents of such slots are protected.
+func (p *Copy) readParentACLs(ctx context.Context, slots []*slot) error {
+	var parents []*slot
+	for _, s := range slots {
+		if p.defaultsToOpen(s) && s.parent.found != nil && !s.parent.aclKnown {
+			s.parent.aclKnown = true
+			parents = append(parents, s.parent)
+		}
+	}
+	return Each(len(parents), func(i int) error {
+		list, _, err := p.plan.Client.GetACL(ctx, parents[i].path)
+		parents[i].protected = !isOpen(list)
+		if errors.Is(err, zk.ErrNoAuth) {
+			return nil
+		}
+		return err
+	})
+}
+
+// isOpen reports whether list lets anyone read and write a znode, and create and delete its children.
+func isOpen(list []zk.ACL) bool {
+	var granted int32
+	for _, a := range list {
+		if a.Scheme == "world" {
+			granted |= a.Perms
+		}
+	}
+	return granted|zk.PermAdmin == zk.PermAll
+}
+
 // place adds the steps that make s and its ancestors exist as they are wanted.
 func (p *Copy) place(s *slot) error {
 	if s == nil || s.placed {
@@ -143,6 +185,9 @@ func (p *Copy) place(s *slot) error {
 		if st.Create = true; st.ACL == nil {
 			st.ACL = zk.OpenACL
 		}
+		if p.defaultsToOpen(s) && s.parent.protected {
+			p.opened.Add(s.path)
+		}
 		if s.parent != nil && s.parent.step >= 0 {
 			p.children[s.parent.step]++
 		}
@@ -152,6 +197,9 @@ func (p *Copy) place(s *slot) error {
 		if err := p.update(s, &st); err != nil || !st.NewData && !st.NewACL && st.Counter == 0 {
 			return err
 		}
+	}
+	if st.Create || st.NewACL {
+		s.aclKnown, s.protected = true, !isOpen(st.ACL)
 	}
 	s.step, p.children = len(p.children), append(p.children, 0)
 	return p.writes.Add(st)

@@ -72,6 +72,7 @@ type Copy struct {
 	writes   *spool.List[step]
 	children []int32 // how many new ones each of writes gets
 	source   *Dump   // of a move
+	opened   Some    // new znodes that default to an open ACL below a protected parent
 }
 
 // A step is what a Copy stores of a Write. Its Seen is of the target, and its Counter is how far that is behind.
@@ -153,8 +154,17 @@ func (p *Copy) IsMove() bool { return p.source != nil }
 // Summary counts the changes.
 func (p *Copy) Summary() Summary { return p.plan.Summary() }
 
-// Cost is like [Plan.Cost].
-func (p *Copy) Cost() Cost { return p.plan.Cost() }
+// Warnings describes the znodes that the copy leaves unprotected, and a high cost.
+func (p *Copy) Warnings() (texts []string) {
+	if p.opened.Count > 0 {
+		texts = append(texts, "new znodes without an ACL in the source are open to all, "+
+			"although their parent is protected: "+p.opened.String())
+	}
+	if text := p.plan.Cost().Warning(); text != "" {
+		texts = append(texts, text)
+	}
+	return texts
+}
 
 // Apply is like [Plan.Apply].
 func (p *Copy) Apply(ctx context.Context, line progress.Reporter) (int, error) {

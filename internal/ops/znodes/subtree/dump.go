@@ -200,9 +200,15 @@ func reserved(c *zk.Client, path string) bool { return tree.Contains("/zookeeper
 
 func masked(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasSuffix(a.ID, ":x") }
 
+// EntrySize returns how long a file's entry can be if its znode fits in a request of this size.
+// JSON needs up to six bytes for each byte of a value.
+func EntrySize(maxRequest int) int64 { return 8 * int64(maxRequest) }
+
 // Parse reads and checks a whole file in either format. It stops between two reads if ctx ends.
-func Parse(ctx context.Context, r io.Reader) (*Dump, error) {
-	in := bufio.NewReaderSize(&guardedReader{ctx: ctx, r: textfile.NewReader(r)}, 64<<10)
+// maxEntry limits the bytes of one JSON entry or zkui line.
+func Parse(ctx context.Context, r io.Reader, maxEntry int64) (*Dump, error) {
+	entries := &textfile.EntryReader{R: textfile.NewReader(r), Max: maxEntry}
+	in := bufio.NewReaderSize(&guardedReader{ctx: ctx, r: entries}, 64<<10)
 	var blank strings.Builder
 	for {
 		switch c, err := in.ReadByte(); {
@@ -218,12 +224,13 @@ func Parse(ctx context.Context, r io.Reader) (*Dump, error) {
 			if c == '{' || c == '[' {
 				parse = (*Dump).parseJSON
 			}
-			return newDump("", func(d *Dump) error { return parse(d, io.MultiReader(strings.NewReader(blank.String()), in)) })
+			whole := io.MultiReader(strings.NewReader(blank.String()), in)
+			return newDump("", func(d *Dump) error { return parse(d, whole, entries.Next) })
 		}
 	}
 }
 
-// A guardedReader fails when memory runs low, since one line or value of a wrong file can have any size.
+// A guardedReader fails when memory runs low, which can happen before an entry reaches its limit.
 type guardedReader struct {
 	ctx   context.Context
 	r     io.Reader

@@ -54,7 +54,7 @@ var badFiles = []struct{ name, text, want string }{
 
 func TestParseRefuses(t *testing.T) {
 	for _, tc := range badFiles {
-		if _, err := Parse(t.Context(), strings.NewReader(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
+		if _, err := Parse(t.Context(), strings.NewReader(tc.text), 1<<20); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: got %v, want %q", tc.name, err, tc.want)
 		}
 	}
@@ -73,7 +73,7 @@ func znodesOf(t *testing.T, d *Dump) (all []Znode) {
 func TestParseZkui(t *testing.T) {
 	want := []Znode{{Path: "/a/old", Line: 3, Delete: true}, {Path: "/a/url", Line: 4, Data: []byte("x?y=1\nz ")}, {Path: "/top", Line: 5, Data: []byte{}}}
 	for _, end := range []string{"\r\n", "\n", "\r"} {
-		d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(strings.ReplaceAll(zkuiFile, "\r\n", end))))
+		d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(strings.ReplaceAll(zkuiFile, "\r\n", end))), 1<<20)
 		if must(t, err); d.Root != "/" || !reflect.DeepEqual(znodesOf(t, d), want) {
 			t.Errorf("%q: got %+v", end, znodesOf(t, d))
 		}
@@ -81,7 +81,7 @@ func TestParseZkui(t *testing.T) {
 }
 
 func TestBlanksInZkui(t *testing.T) {
-	d, err := Parse(t.Context(), strings.NewReader("/a=k 1=v w\n/a=k2 =w\n/a =k3=w\n/a=k4=w\t\n"+strings.Repeat("-/b \n", 9)))
+	d, err := Parse(t.Context(), strings.NewReader("/a=k 1=v w\n/a=k2 =w\n/a =k3=w\n/a=k4=w\t\n"+strings.Repeat("-/b \n", 9)), 1<<20)
 	must(t, err)
 	for i, want := range map[int]string{0: `line 2: blanks at the end become part of a name in "/a/k2 "`, 1: "line 3:", 2: `the value of "/a/k4"`, 10: "2 more"} {
 		if len(d.Warnings) != 11 || !strings.Contains(d.Warnings[i], want) {
@@ -92,12 +92,12 @@ func TestBlanksInZkui(t *testing.T) {
 
 func TestParseOfAStream(t *testing.T) {
 	text := `{"znodes":[{"path":"/a/ä","data":"€😀"},{"path":"/a"}],"root":"/a","format":1}`
-	d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(text)))
+	d, err := Parse(t.Context(), iotest.OneByteReader(strings.NewReader(text)), 1<<20)
 	if must(t, err); string(znodesOf(t, d)[1].Data) != "€😀" {
 		t.Errorf("got %+v", znodesOf(t, d))
 	}
 	for _, text := range []string{text, "/a=b=1\n", "/a=b", "{"} {
-		if _, err := Parse(t.Context(), io.MultiReader(strings.NewReader(text), iotest.ErrReader(io.ErrClosedPipe))); err != io.ErrClosedPipe {
+		if _, err := Parse(t.Context(), io.MultiReader(strings.NewReader(text), iotest.ErrReader(io.ErrClosedPipe)), 1<<20); err != io.ErrClosedPipe {
 			t.Errorf("a failed read after %q: %v", text, err)
 		}
 	}
@@ -126,13 +126,13 @@ func FuzzParse(f *testing.F) {
 		f.Add(tc.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := Parse(t.Context(), strings.NewReader(text))
+		d, err := Parse(t.Context(), strings.NewReader(text), 1<<20)
 		if err != nil || slices.ContainsFunc(znodesOf(t, d), func(z Znode) bool { return z.Delete }) {
 			return
 		}
 		var out bytes.Buffer
 		must(t, d.WriteJSON(&out))
-		again, err := Parse(t.Context(), &out)
+		again, err := Parse(t.Context(), &out, 1<<20)
 		must(t, err)
 		same := func(a, b Znode) bool {
 			a.Line, a.Counter = 0, b.Counter // a low counter is left out
@@ -144,12 +144,30 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestZkuiLineIsBounded(t *testing.T) {
-	usual := maxZkuiLine
-	maxZkuiLine = 10_000
-	defer func() { maxZkuiLine = usual }()
-	_, err := Parse(t.Context(), strings.NewReader("/a=b="+strings.Repeat("x", 20_000)))
-	if err == nil || !strings.Contains(err.Error(), "longer than 10000 bytes") {
-		t.Errorf("got %v", err)
+func TestEntriesAreLimited(t *testing.T) {
+	const start, tooLong = `{"format":1,"root":"/","znodes":[`, "over 8000 bytes"
+	long, escaped := strings.Repeat("x", 100_000), strings.Repeat(`\u0001`, 1000)
+	var entries, lines []string
+	for _, name := range strings.Fields("a b c d e f") {
+		entries = append(entries, `{"path":"/`+name+`","data":"`+escaped+`"}`)
+		lines = append(lines, "/="+name+"="+escaped)
+	}
+	for name, tt := range map[string]struct{ text, want string }{
+		"zkui line":      {"/a=b=" + long, tooLong},
+		"JSON value":     {start + `{"path":"/a","data":"` + long + `"}]}`, tooLong},
+		"JSON key":       {`{"` + long, tooLong},
+		"blanks":         {strings.Repeat(" ", len(long)), tooLong},
+		"another format": {long, "line 1: expected"},
+		"many entries":   {start + strings.Join(entries, ",") + "]}", ""},
+		"many lines":     {strings.Join(lines, "\n"), ""},
+	} {
+		in := strings.NewReader(tt.text)
+		d, err := Parse(t.Context(), in, EntrySize(1000))
+		switch {
+		case err == nil && tt.want == "" && d.Len() == len(lines):
+			d.Close()
+		case err == nil, tt.want == "", !strings.Contains(err.Error(), tt.want), in.Len() < len(long)/2:
+			t.Errorf("%s: error %v with %d bytes unread, want %q", name, err, in.Len(), tt.want)
+		}
 	}
 }

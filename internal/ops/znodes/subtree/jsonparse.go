@@ -18,8 +18,8 @@ import (
 var errForeignJSON = errors.New("this JSON is not a paddock export: " +
 	`expected {"format":1,"root":…,"znodes":[…]}, or zkui lines such as /parent=name=value`)
 
-// parseJSON holds one znode at a time.
-func (d *Dump) parseJSON(r io.Reader) (err error) {
+// parseJSON holds one znode at a time, and calls nextEntry before each.
+func (d *Dump) parseJSON(r io.Reader, nextEntry func()) (err error) {
 	dec := json.NewDecoder(&utf8Reader{r: r})
 	dec.DisallowUnknownFields() // a misspelled "acl" would leave a znode open
 	format, hasZnodes := 0, false
@@ -38,7 +38,7 @@ func (d *Dump) parseJSON(r io.Reader) (err error) {
 		case strings.EqualFold(name, "root"):
 			err = dec.Decode(&d.Root)
 		case strings.EqualFold(name, "znodes") && !hasZnodes:
-			hasZnodes, err = true, d.parseZnodes(dec)
+			hasZnodes, err = true, d.parseZnodes(dec, nextEntry)
 		case format == 0:
 			err = errForeignJSON
 		default:
@@ -64,13 +64,14 @@ func (d *Dump) parseJSON(r io.Reader) (err error) {
 	return nil
 }
 
-func (d *Dump) parseZnodes(dec *json.Decoder) error {
+func (d *Dump) parseZnodes(dec *json.Decoder, nextEntry func()) error {
 	if t, err := dec.Token(); err != nil || t == nil {
 		return err
 	} else if t != json.Delim('[') {
 		return errForeignJSON
 	}
 	for n := 1; dec.More(); n++ {
+		nextEntry()
 		var j jsonZnode
 		if err := dec.Decode(&j); err != nil {
 			return fmt.Errorf(`entry %d of "znodes": %w`, n, err)

@@ -261,7 +261,7 @@ func TestLargeCopy(t *testing.T) {
 func TestDeletesComeFirst(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		c := serverWith(t, family(2, 1))
-		d, err := Parse(t.Context(), strings.NewReader("/a/0000=x=1\n-/a\n-/a/0001\n-/none/none\n-/a/0000\n/=a-b=2"))
+		d, err := Parse(t.Context(), strings.NewReader("/a/0000=x=1\n-/a\n-/a/0001\n-/none/none\n-/a/0000\n/=a-b=2"), 1<<20)
 		must(t, err)
 		p, err := NewCopy(t.Context(), c, d, "/", CopyOptions{}, progress.None)
 		must(t, err)

@@ -74,26 +74,40 @@ func ChangeLimit(ctx context.Context, c *zk.Client, path string, limit Limit, va
 }
 
 // SetQuota changes one limit of a quota, or makes the quota. It refuses a path with a quota above
-// or below it, because only one may apply to a znode.
-func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value int64) error {
+// or below it, because only one may apply to a znode. A new quota gets the ACL of /zookeeper/quota.
+// If the session cannot read all of that ACL, the quota is open to all, and SetQuota reports that.
+func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value int64) (opened bool, err error) {
 	if err := checkOnlyQuota(ctx, c, path); err != nil {
-		return err
+		return false, err
 	}
 	if err := ChangeLimit(ctx, c, path, limit, value); err != ErrNoQuota {
-		return err
+		return false, err
 	}
+	list, _, err := c.GetACL(ctx, proto.QuotaPath)
+	switch {
+	case errors.Is(err, zk.ErrNoAuth), slices.ContainsFunc(list, masked): // a copy would lock its owners out
+		opened = !isOpen(list)
+		list = zk.OpenACL
+	case err != nil:
+		return false, err
+	}
+	unlimited := tree.Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
+	return opened, createQuota(ctx, c, path, withLimit(unlimited, limit, value), list)
+}
+
+func createQuota(ctx context.Context, c *zk.Client, path string, limits []byte, list []zk.ACL) error {
 	at := proto.QuotaPath
 	for name := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
 		at = Join(at, name)
-		if _, err := c.Create(ctx, at, nil, zk.OpenACL, 0); err != nil && !errors.Is(err, zk.ErrNodeExists) {
+		if _, err := c.Create(ctx, at, nil, list, 0); err != nil && !errors.Is(err, zk.ErrNodeExists) {
 			return err
 		}
 	}
-	if _, err := c.Create(ctx, LimitsOf(path), withLimit(tree.Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}, limit, value), zk.OpenACL, 0); err != nil {
+	if _, err := c.Create(ctx, LimitsOf(path), limits, list, 0); err != nil {
 		return err
 	}
 	// The server fills in the real usage.
-	_, err := c.Create(ctx, statsOf(path), []byte("count=0,bytes=0"), zk.OpenACL, 0)
+	_, err := c.Create(ctx, statsOf(path), []byte("count=0,bytes=0"), list, 0)
 	return err
 }
 
@@ -119,21 +133,39 @@ func checkOnlyQuota(ctx context.Context, c *zk.Client, path string) error {
 }
 
 // DeleteQuota deletes the quota of path, and those of its parents that no other quota needs.
+// It uses one transaction, so a refusal changes nothing.
 func DeleteQuota(ctx context.Context, c *zk.Client, path string) error {
+	err := deleteQuota(ctx, c, path)
+	if errors.Is(err, zk.ErrNotEmpty) { // another client has just added a quota below one of the parents
+		return deleteQuota(ctx, c, path)
+	}
+	return err
+}
+
+func deleteQuota(ctx context.Context, c *zk.Client, path string) error {
 	if _, _, err := readLimits(ctx, c, path); err != nil {
 		return err
 	}
-	for _, p := range []string{LimitsOf(path), statsOf(path)} {
-		if err := c.Delete(ctx, p, zk.AnyVersion); err != nil && !errors.Is(err, zk.ErrNoNode) {
-			return err
-		}
+	ops := []zk.Op{zk.DeleteOp(LimitsOf(path), zk.AnyVersion)}
+	_, hasStats, err := c.Exists(ctx, statsOf(path))
+	if err != nil {
+		return err
 	}
+	if hasStats {
+		ops = append(ops, zk.DeleteOp(statsOf(path), zk.AnyVersion))
+	}
+	deletedChildren := len(ops)
 	for ; path != ""; path, _ = tree.Split(path) {
-		if err := c.Delete(ctx, proto.QuotaPath+path, zk.AnyVersion); errors.Is(err, zk.ErrNotEmpty) {
-			break
-		} else if err != nil {
+		stat, _, err := c.Exists(ctx, proto.QuotaPath+path)
+		if err != nil {
 			return err
 		}
+		if int(stat.NumChildren) > deletedChildren {
+			break
+		}
+		ops = append(ops, zk.DeleteOp(proto.QuotaPath+path, zk.AnyVersion))
+		deletedChildren = 1
 	}
-	return nil
+	_, err = c.Multi(ctx, ops...)
+	return err
 }

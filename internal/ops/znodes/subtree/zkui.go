@@ -5,13 +5,14 @@ package subtree
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"paddock/zk"
@@ -71,15 +72,13 @@ func (z *Znode) fitsZkui() error {
 // maxBlankWarnings is how many lines with blanks get a warning of their own.
 const maxBlankWarnings = 10
 
-// maxZkuiLine keeps a large file of another kind from exhausting memory. Only tests change it.
-var maxZkuiLine = 256 << 20
-
-func (d *Dump) parseZkui(r io.Reader) error {
+func (d *Dump) parseZkui(r io.Reader, nextEntry func()) error {
 	d.Root = "/"
 	lines, blanks := bufio.NewScanner(r), 0
-	lines.Buffer(nil, maxZkuiLine)
-	lines.Split(scanLines)
-	for n := 1; lines.Scan(); n++ {
+	lines.Buffer(nil, math.MaxInt) // r has the limit
+	lines.Split(new(lineSplitter).split)
+	for n := 1; lines.Scan() && lines.Err() == nil; n++ { // a failed read cuts the line
+		nextEntry()
 		line := lines.Text()
 		if start := strings.TrimSpace(line); start == "" || start[0] == '#' {
 			continue
@@ -89,7 +88,7 @@ func (d *Dump) parseZkui(r io.Reader) error {
 			err = d.add(z)
 		}
 		if err != nil {
-			return cmp.Or(lines.Err(), fmt.Errorf("line %d: %w", n, err)) // a failed read cuts the line
+			return fmt.Errorf("line %d: %w", n, err)
 		}
 		if what := z.blankAtEnd(); what != "" {
 			if blanks++; blanks <= maxBlankWarnings {
@@ -100,24 +99,36 @@ func (d *Dump) parseZkui(r io.Reader) error {
 	if blanks > maxBlankWarnings {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%d more lines have such blanks", blanks-maxBlankWarnings))
 	}
-	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		return fmt.Errorf("a line is longer than %d bytes", maxZkuiLine)
-	}
 	return lines.Err()
 }
 
-// scanLines ends a line at LF, CR or CRLF, as Java's readers do.
-func scanLines(data []byte, atEOF bool) (advance int, line []byte, _ error) {
-	switch i := bytes.IndexAny(data, "\r\n"); {
-	case i < 0 && atEOF && len(data) > 0:
-		return len(data), data, nil
-	case i < 0, !atEOF && string(data[i:]) == "\r":
-		return 0, nil, nil
-	case bytes.HasPrefix(data[i:], []byte("\r\n")):
-		return i + 2, data[:i], nil
-	default:
-		return i + 1, data[:i], nil
+// A lineSplitter ends a line at LF, CR or CRLF, as Java's readers do.
+type lineSplitter struct {
+	searched int // bytes of the current line; searching them again after each read would take quadratic time
+}
+
+func (s *lineSplitter) split(data []byte, atEOF bool) (advance int, line []byte, _ error) {
+	end := len(data)
+	if i := bytes.IndexAny(data[s.searched:], "\r\n"); i >= 0 {
+		end = s.searched + i
 	}
+	line, rest := data[:end], data[end:]
+	unfinished := !atEOF && (len(rest) == 0 || string(rest) == "\r")
+	if len(data) == 0 || unfinished && !isForeign(line) {
+		s.searched = end
+		return 0, nil, nil
+	}
+	s.searched = 0
+	if bytes.HasPrefix(rest, []byte("\r\n")) {
+		return end + 2, line, nil
+	}
+	return min(end+1, len(data)), line, nil
+}
+
+// isForeign reports whether a line that starts like this is invalid, so that there is no need to read the rest.
+func isForeign(start []byte) bool {
+	first, _ := utf8.DecodeRune(start)
+	return utf8.FullRune(start) && !unicode.IsSpace(first) && !strings.ContainsRune("/-#", first)
 }
 
 func parseLine(line string) (Znode, error) {

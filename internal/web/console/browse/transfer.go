@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/sys/textfile"
 	"paddock/internal/web/console/api"
 )
 
@@ -93,10 +94,13 @@ func importFile(r request) error {
 	if err := cmp.Or(errs[:]...); err != nil {
 		return err
 	}
-	d, err := subtree.Parse(r.Context(), r.R.Body)
-	if errors.As(err, new(*http.MaxBytesError)) {
+	d, err := subtree.Parse(r.Context(), r.R.Body, subtree.EntrySize(r.Ensemble.Login.MaxRequest()))
+	switch {
+	case errors.As(err, new(*http.MaxBytesError)):
 		return err
-	} else if err != nil {
+	case errors.Is(err, textfile.ErrLongEntry):
+		return api.TooLarge("cannot import the file: %v", err)
+	case err != nil:
 		return api.BadRequest("cannot import the file: %v", err)
 	}
 	b.Fingerprint, b.Target = r.Query("fingerprint"), cmp.Or(r.Query("target"), d.Root)
@@ -150,9 +154,7 @@ func (r request) apply(plan *subtree.Copy, asked consent, warnings []string) err
 	for _, lost := range plan.Lost {
 		p.Warnings = append(p.Warnings, lost.Error())
 	}
-	if text := plan.Cost().Warning(); text != "" {
-		p.Warnings = append(p.Warnings, text)
-	}
+	p.Warnings = append(p.Warnings, plan.Warnings()...)
 	if err := plan.Changes(func(c subtree.Change) error { p.add(c); return nil }); err != nil {
 		return err
 	}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"strings"
+	"testing"
+
+	"paddock/internal/test/servertest"
+	"paddock/zktest"
+)
+
+// asOperator runs a script with a login, and returns its stderr.
+func asOperator(t *testing.T, addr string, commands ...string) string {
+	t.Helper()
+	script := strings.Join(commands, "\n")
+	_, stderr, status := lines(t, script, "-server", addr, "-auth", "digest:ops:secret", "-stop-on-error")
+	if status != exitOK {
+		t.Fatal(stderr)
+	}
+	return stderr
+}
+
+func TestQuotasAreProtected(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t, zktest.WithSetting("enforceQuota", "true")).Addr()
+		asOperator(t, addr, "create -p /old/a", "create -p /new/a", "create /new/b", "setquota -N 1 /old/a",
+			"setAcl /zookeeper/quota auth::cdrwa,world:anyone:r", "setquota -N 1 /new/a", "setquota -N 1 /new/b")
+		before := succeed(t, addr, "export", "--no-acl", "/zookeeper/quota")
+		for _, command := range []string{"delquota /old/a", "delquota /new/a", "setquota -N 9 /new/a"} {
+			_, stderr, status := lines(t, command, "-server", addr)
+			if status != exitFailed || !strings.Contains(stderr, "Insufficient permission : /zookeeper/quota/") {
+				t.Errorf("%s: status %d, %q", command, status, stderr)
+			}
+		}
+		diff(t, succeed(t, addr, "export", "--no-acl", "/zookeeper/quota"), before)
+		asOperator(t, addr, "delquota /old/a", "delquota /new/a", "create /new/a/child", "delquota /new/b")
+		diff(t, succeed(t, addr, "ls", "/zookeeper/quota"), "[]\n")
+	})
+}
+
+func TestQuotaBelowAHiddenACL(t *testing.T) {
+	for list, warnings := range map[string]int{"auth::cdrw,world:anyone:r": 1, "auth::cd": 1, "auth::cdrwa": 0} {
+		servertest.Bubble(t, func(t *testing.T) {
+			stderr := asOperator(t, zktest.Start(t).Addr(), "create /a", "setAcl /zookeeper/quota "+list,
+				"setquota -n 5 /a", "setquota -n 9 /a", "delquota /a")
+			if strings.Count(stderr, "any client can change the new quota") != warnings {
+				t.Errorf("%s: %q", list, stderr)
+			}
+		})
+	}
+}
+
+func TestCopiesWarnOfOpenZnodes(t *testing.T) {
+	const start = `{"format":1,"root":"/","znodes":[`
+	const acl = `"acl":[{"scheme":"world","id":"anyone","perms":"cr"}]`
+	for name, tt := range map[string]struct{ command, input, want string }{
+		"zkui":           {"import -", "/closed/db=password=x", "/closed/db"},
+		"dry run":        {"import -n -", "/closed=a=x\n/closed=b=x", "/closed/a and 1 more"},
+		"unreadable":     {"import -", "/inbox=a=x", "/inbox/a"},
+		"new parent":     {"import -", start + `{"path":"/n",` + acl + `},{"path":"/n/a"}]}`, "/n/a"},
+		"cp":             {"cp /open /closed/a/b", "", "/closed/a"},
+		"mv":             {"mv /open /closed/a/b", "", "/closed/a"},
+		"with an ACL":    {"cp /open /closed/a", "", ""},
+		"open in effect": {"import -", "/open=a=x", ""},
+		"--no-acl":       {"import --no-acl -", "/closed=a=x", ""},
+	} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t).Addr()
+			asOperator(t, addr, "create /closed x auth::cdrwa", "create /inbox x world:anyone:c",
+				"create /open x world:anyone:cdrw")
+			_, stderr, status := lines(t, tt.input, split("-server "+addr+" -auth digest:ops:secret "+tt.command)...)
+			_, rest, _ := strings.Cut(stderr, "their parent is protected: ")
+			if got, _, _ := strings.Cut(rest, "\n"); status != exitOK || got != tt.want {
+				t.Errorf("%s: status %d, %q", name, status, stderr)
+			}
+		})
+	}
+}
+
+func TestHistoryMasksAnAuthEntry(t *testing.T) {
+	diff(t, maskPasswords("setAcl /a auth:ann:se:cret:r,auth::w"), "setAcl /a auth:ann:x:r,auth::w")
+}
