@@ -250,6 +250,7 @@ func (p *Peer) time() {
 	for i := range p.out.Votes {
 		p.out.Votes[i].Extra = p.extra(p.out.Votes[i].To)
 		p.descent.addTo(&p.out.Votes[i])
+		p.hideVersion(&p.out.Votes[i])
 	}
 	p.reportLineageStatus()
 	wake = min(wake, p.election.wake(), own, restraintEnds, heirEnds)
