@@ -40,15 +40,31 @@ func (n *node) gone() *quorum.Config {
 	return c
 }
 
-// entries returns the lines at which the election port dials a member, or a server that is gone.
+// entries returns the lines at which the election port dials a member, a server that is gone, or a joiner.
 func (n *node) entries(sid int64) []quorum.Member {
 	if members := n.view.lookup(sid); len(members) > 0 {
 		return members
 	}
-	if m, ok := n.gone().Member(sid); ok {
-		return []quorum.Member{m}
+	var lines []quorum.Member
+	// The former address comes first, because that server must be fenced even if the list names a replacement.
+	former, isFormer := n.gone().Member(sid)
+	if isFormer {
+		lines = append(lines, former)
 	}
-	return nil
+	// A joiner with a lower ID must be dialled back, and sends no usable address if it lists itself as a wildcard.
+	if managed := n.opt.State.Managed; managed != nil {
+		listed, ok := managed.DesiredMembers.List.Member(sid)
+		if ok && !slices.Equal(listed.Addrs, former.Addrs) {
+			lines = append(lines, listed)
+		}
+	}
+	return lines
+}
+
+// isGone reports whether a recovery left out a server, which has neither responded nor become a member again.
+func (n *node) isGone(sid int64) bool {
+	_, ok := n.gone().Member(sid)
+	return ok && len(n.view.lookup(sid)) == 0
 }
 
 // lookUp searches this server's history for the transactions of another server's sample. That reads the

@@ -31,7 +31,7 @@ func (n *node) openPorts(ctx context.Context) error {
 
 	b := n.opt.Ballots
 	b.Logger, b.Sid, b.Own, b.Lookup = n.log, n.opt.Sid, own.Addrs, n.entries
-	b.Gone = func(sid int64) bool { return len(n.view.lookup(sid)) == 0 && len(n.entries(sid)) > 0 }
+	b.Gone = n.isGone
 	b.Received, b.Down, b.Failed, b.Hosts = n.notified, n.lost, n.fail, n.hosts
 	b.Token = token
 	b.Sign = sign
