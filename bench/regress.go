@@ -75,7 +75,11 @@ func (c *comparison) alternate(ctx context.Context, phases []phase, rounds int) 
 
 // isCost reports whether regress judges a row.
 func (r *row) isCost() bool {
-	return r.name == serverCPU || r.name == p99 || strings.Contains(r.name, "memory") || strings.Contains(r.name, "restart")
+	switch r.name {
+	case serverCPU, p99, allocatedBytes, allocatedObjects:
+		return true
+	}
+	return strings.Contains(r.name, "memory") || strings.Contains(r.name, "restart")
 }
 
 // writeVerdicts writes a row for each cost, and returns an error that names those that are worse.

@@ -151,3 +151,21 @@ func TestRegressRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestAllocationsAreJudged(t *testing.T) {
+	s, err := newSystem(t.Context(), after+"=paddock server", t.TempDir())
+	must(t, err)
+	s.hasAdmin = true
+	defer s.stop()
+	must(t, s.start(3))
+	metrics, err := allocations(5000).run(s, 0)
+	must(t, err)
+	// Each of the three servers allocates at least the value.
+	for i, least := range []float64{300, 1} {
+		m := metrics[i]
+		judged := row{metric: m}
+		if math.IsNaN(m.value) || m.value < least || !judged.isCost() {
+			t.Errorf("got %+v, want a cost of at least %v", m, least)
+		}
+	}
+}

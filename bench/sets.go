@@ -147,6 +147,7 @@ var sets = map[string][]phase{
 		{1, 1, []scenario{readDeep, write, writeDeep, createDelete, multi, smallClickHouse}},
 		{0, 1, []scenario{recovery(regressZnodes)}},
 		{3, 1, []scenario{mixed, write, writeDeep, multi, away(regressZnodes, time.Second)}},
+		{3, 1, []scenario{allocations(100_000)}}, // in its own phase, because it enables the admin server
 	},
 	"large": {
 		{0, 1, []scenario{recovery(10_000_000)}},
