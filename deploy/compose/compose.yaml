@@ -5,6 +5,7 @@ x-server: &server
   image: paddock:0.10.0
   restart: unless-stopped
   stop_grace_period: 30s
+  # podman-compose before 1.5 runs this check in a shell, so it needs the -shell image.
   healthcheck: # the same as the image's, which Podman ignores
     test: [CMD, paddock, container, health]
     interval: 10s

@@ -18,6 +18,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
+	"paddock/internal/config/shellenv"
 	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/server"
@@ -129,7 +130,7 @@ func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Lo
 		log.Warn(besideFiles)
 	}
 	return server.Options{
-		InContainer:      true,
+		ContainerConfig:  shellenv.Quote(cfg.ConfigFile),
 		BesideFiles:      besideFiles,
 		ForceNewEnsemble: c.recovering,
 		BeginsWithBackup: c.first != nil,

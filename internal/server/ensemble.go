@@ -59,8 +59,8 @@ func (s *Server) startEnsemble(log *slog.Logger, opts Options, start datadir.Dec
 			SnapSyncs: e.MaxSnapSyncs, DiffSyncs: e.MaxDiffSyncs,
 			EpochWait: epochWait(cfg), Guard: cfg.DigestEnabled && cfg.DigestEnforced,
 			LookDelay: e.ObserverElectionDelay, DialDelay: e.ObserverReconnectDelay,
-			InContainer:    opts.InContainer,
-			MeantToObserve: e.MeantToObserve,
+			ContainerConfig: opts.ContainerConfig,
+			MeantToObserve:  e.MeantToObserve,
 		},
 		Ballots: peernet.BallotOptions{
 			BindRetry:      e.BindRetry,

@@ -122,6 +122,18 @@ func TestReasonOfAServerWithoutData(t *testing.T) {
 	}
 }
 
+func TestReasonOfTheOnlyServerWithData(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := twoSites(t, "ppp", "members.managed=true\n")
+		c.kill(2, 3)
+		c.wipe(2)
+		c.wipe(3)
+		c.Start(2, 3)
+		time.Sleep(15 * time.Second)
+		c.gives(1, "too many voters have no data", "paddock container recover")
+	})
+}
+
 func TestReasonNamesAClosedQuorumPort(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c := newCluster(t, "ppp", "")

@@ -53,8 +53,9 @@ type Options struct {
 	// MemoryHigh returns the bytes above which the kernel slows the process, or 0. nil is 0.
 	MemoryHigh func() int64
 
-	// InContainer says that "paddock container recover" reaches this server, so that remedies name that command.
-	InContainer bool
+	// ContainerConfig is the path of a container's zoo.cfg, quoted for a shell, or "" outside a container.
+	// If it is set, remedies name "paddock container recover".
+	ContainerConfig string
 
 	// ForceNewEnsemble lets the managed members that have lost their data vote for those that have some.
 	ForceNewEnsemble bool

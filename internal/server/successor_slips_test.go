@@ -249,9 +249,9 @@ func TestContainerAdvisesABackupThatWorksInTheImage(t *testing.T) {
 		c.kill(lostSite...)
 		c.goOn(survivors...)
 		c.Leader()
-		c.Server(1).Hooks.InContainer = true
+		c.Server(1).Hooks.ContainerConfig = "/opt/conf/zoo.cfg"
 		c.Start(1)
-		c.awaitReadiness(1, `first save them with "paddock backup --from /conf/zoo.cfg --uncommitted -"`)
+		c.awaitReadiness(1, `first save them with "paddock backup --from /opt/conf/zoo.cfg --uncommitted -"`)
 	})
 }
 

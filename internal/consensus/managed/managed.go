@@ -206,6 +206,12 @@ func (m *Members) Changed(before, now *quorum.Config) {
 // counting the members that a reconfig removes.
 func (m *Members) Unmanaged(sid int64) bool { return m.remote(sid).kind == isUnmanaged }
 
+// WaitsForData reports whether another server last said that it has no data, and therefore does not vote.
+func (m *Members) WaitsForData(sid int64) bool {
+	status := m.remote(sid).status
+	return status.Zxid < 0 && status.Epoch == 0
+}
+
 // HasOurFixedList reports whether another server is not managed, and has this server's members as its list.
 func (m *Members) HasOurFixedList(sid int64) bool { return m.remote(sid).hasOurList }
 

@@ -16,7 +16,7 @@ import (
 // ensemble, if it does, and what ends that.
 func (d *descentCheck) reportConflict(s *LineageStatus) {
 	if d.check.StaysOut() {
-		d.report(s, d.check.Replacement(d.p.opt.InContainer), staysOutText, true)
+		d.report(s, d.check.Replacement(d.p.opt.ContainerConfig != ""), staysOutText, true)
 		return
 	}
 	if conflict, waits := d.check.FailbackWait(); waits && d.p.role == proto.Looking {
@@ -89,8 +89,8 @@ func (d *descentCheck) report(s *LineageStatus, c descent.Conflict, text string,
 
 // advice returns text with commands that work where this server runs.
 func (p *Peer) advice(text string) string {
-	if p.opt.InContainer {
-		return lineage.ForContainer(text)
+	if p.opt.ContainerConfig != "" {
+		return lineage.ForContainer(text, p.opt.ContainerConfig)
 	}
 	return text
 }

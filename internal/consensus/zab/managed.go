@@ -212,6 +212,17 @@ func (m *managedMembers) describeOtherData(s *LineageStatus) {
 	}
 }
 
+// explainEmptyVoters returns the reason and the remedy if too many voters have lost their data for a quorum, or "".
+func (m *managedMembers) explainEmptyVoters() string {
+	p := m.p
+	mayVote := func(id int64) bool { return id == p.sid || p.election.lost[id] || !m.WaitsForData(id) }
+	if p.descent.isSeed() || p.committed.Quorum(mayVote) {
+		return ""
+	}
+	return "too many voters have no data, so they do not vote (no quorum). If their volumes are permanently lost, " +
+		`back up each server that has data, and run "paddock container recover" on one of them`
+}
+
 // describe adds the state of the members to s.
 func (m *managedMembers) describe(s *LineageStatus) {
 	if m == nil {
@@ -226,6 +237,8 @@ func (m *managedMembers) describe(s *LineageStatus) {
 		s.RestoreDue = m.RestoreDue()
 		if s.Empty {
 			m.describeOtherData(s)
+		} else if s.MembersWait == "" {
+			s.MembersWait = m.explainEmptyVoters()
 		}
 		own := p.position()
 		i := slices.IndexFunc(p.election.voters, func(id int64) bool { return m.LeavesOut(id, own) && !p.election.lost[id] })

@@ -41,7 +41,7 @@ type Options struct {
 	// looks for a leader again. 0: it waits for InitLimit.
 	EpochWait time.Duration
 
-	InContainer bool // remedies name the commands for a container
+	ContainerConfig string // the quoted path of zoo.cfg, if remedies must name the commands for a container
 
 	Guard bool // a tree that differs from the leader's has consequences: see DigestStatus
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// UsualConfig stands for zoo.cfg in advice. Any client can read that advice, so it has no real path.
+// UsualConfig stands for zoo.cfg in advice. Any client can read that advice, so it has no path of the host.
 const UsualConfig = "/etc/zookeeper/zoo.cfg"
 
 // BackupCommand saves all data of a server, even one that is stopped or has no quorum.
@@ -20,8 +20,9 @@ const AdviceAddServers = "Add the wiped servers one at a time. " +
 	"then add it to the other lists and do a rolling restart, or use reconfig."
 
 // ForContainer returns advice with a backup command that works in the image, which has no /var/backups.
-func ForContainer(advice string) string {
-	const backup = `"paddock backup --from /conf/zoo.cfg --uncommitted -", redirected to a file outside the container`
+// config is the path of the container's zoo.cfg, quoted for a shell.
+func ForContainer(advice, config string) string {
+	backup := `"paddock backup --from ` + config + ` --uncommitted -", redirected to a file outside the container`
 	return strings.ReplaceAll(advice, BackupCommand, backup)
 }
 
@@ -99,7 +100,9 @@ func RemedySteps(own Card, otherName string, other Card, outvoted bool) (steps [
 func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []string) {
 	takeBack := `stop the recovered servers and this one, and run "paddock server recover ` +
 		UsualConfig + ` --take-back" on this server`
+	join := "stop this server and move its version-2 directories away. " + AdviceAddServers
 	if inContainer {
+		join = "remove this container and its data volumes. See docs/operate/recover-containers.md#fail-back-containers."
 		takeBack = `stop the recovered servers, and run "paddock container recover --take-back" in this container`
 	}
 	text = fmt.Sprintf("a recovery has replaced this server's ensemble; this server has %s; "+
@@ -108,8 +111,7 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 	return text, []string{
 		"This server may have writes that the recovered ensemble lacks, so first save them with " + BackupCommand + ".",
 		"If the recovery was a rehearsal or a mistake, " + takeBack + ". That keeps this server's data, and loses every write since the recovery.",
-		"Otherwise join the recovered ensemble: stop this server and move its version-2 directories away. " +
-			AdviceAddServers,
+		"Otherwise join the recovered ensemble: " + join,
 	}
 }
 

@@ -50,6 +50,7 @@ var hostDisasters = map[string]func(d *drill, heading string){
 var containerDisasters = map[string]func(d *drill, heading string){
 	"Wipe a container":                   wipeContainer,
 	"Most volumes are lost":              loseTwoVolumes,
+	"Fail back containers":               failBackContainers,
 	"Revert a container recovery":        recoverByMistake,
 	"All volumes are lost":               loseAllVolumes,
 	"Create a new cluster from a backup": loseInstallation,
@@ -336,24 +337,28 @@ func (d *drill) checkInBackup(w *writer, backup string) {
 
 // A recovered container keeps its own membership when it gets the full ZOO_SERVERS again. So it continues to
 // serve, and the stale containers join it once they are wiped.
-func TestFailbackInContainers(t *testing.T) {
-	d := newDrill(t, buildProgram(t))
+func failBackContainers(d *drill, heading string) {
 	recoverZoo1(d)
 	d.write()
-	d.do(`$ docker compose stop zoo1
-$ rm zk1/alone zk1/conf/zoo.cfg
-$ docker compose start zoo1
-zk1$ paddock status --wait 1m
-…  ready  leader  …
-$ docker compose up -d
+	d.do(`$ docker compose start zoo2
+$ docker compose start zoo3
 zk2,zk3$ paddock status
-… a recovery has replaced …
+… a recovery has replaced … remove this container and its data volumes…
 $ echo $?
 1
-$ lose 2 3
-$ docker compose up -d`)
+$ list_all_servers`)
 	d.hosts = []int{1, 2, 3}
-	d.write()
+	if !d.inImage {
+		for _, host := range d.hosts {
+			d.values[fmt.Sprintf("zoo%d:2181", host)] = fmt.Sprintf("zk%d.example.com:2181", host)
+		}
+	}
+	d.follow(heading)
+	d.do("$ tar -tf zoo3.tar\n…\n…log.…\n…")
+	testutil.Await(d.t, "three members", func() bool {
+		d.do("zk1$ paddock cli -server localhost:2181 config\n…")
+		return strings.Count(d.shell.output(), ":participant") == 3
+	})
 }
 
 // takeRehearsalBack lets the voters hear the recovered standby.

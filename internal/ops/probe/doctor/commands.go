@@ -4,7 +4,6 @@ package doctor
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"paddock/internal/data/lineage"
@@ -16,9 +15,9 @@ var commandWithPlaceholder = regexp.MustCompile(`"paddock [^"]* ` + regexp.Quote
 // fillInConfigFiles makes the suggested commands name the files that the doctor was given, because the placeholder
 // may be another server's file. It must run after the checks, which compare advice to merge findings.
 func (e *exam) fillInConfigFiles() {
-	if e.inContainer() {
+	if s := e.localContainer(); s != nil {
 		for i, f := range e.report.Findings {
-			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice)
+			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice, shellQuote(s.name))
 		}
 	}
 	for _, s := range e.servers {
@@ -30,9 +29,14 @@ func (e *exam) fillInConfigFiles() {
 	}
 }
 
-// inContainer reports whether the doctor was given a container's zoo.cfg.
-func (e *exam) inContainer() bool {
-	return slices.ContainsFunc(e.servers, func(s *server) bool { return s.container != nil })
+// localContainer returns the server for which the doctor was given a container's zoo.cfg, or nil.
+func (e *exam) localContainer() *server {
+	for _, s := range e.servers {
+		if s.container != nil {
+			return s
+		}
+	}
+	return nil
 }
 
 // withConfigFile puts the configuration file of s, if it is known, into the commands in advice.

@@ -160,7 +160,7 @@ func (e *exam) compareLineages(s *server, members []*server) {
 	case s.staysOut():
 		e.reportConflict(s, "it stays out of its ensemble because of a lineage (cluster ID) mismatch: "+s.diag.Outside, s.diag.Remedy)
 	case s.wasReplaced():
-		text, steps := own.ReplacedBy.Explain(*own, e.inContainer())
+		text, steps := own.ReplacedBy.Explain(*own, e.localContainer() != nil)
 		e.reportConflict(s, "it will refuse to join its ensemble: "+text, steps...)
 	case survivor >= 0:
 		id, _ := s.id()

@@ -258,6 +258,7 @@ func TestFencedContainerGetsCommandsForTheImage(t *testing.T) {
 		c := offline(t)
 		c.Env = func(name string) string { return map[string]string{"ZOO_CONF_DIR": conf}[name] }
 		text := c.finds(filepath.Join(conf, "zoo.cfg"), "error lineage .* a recovery has replaced")
-		has(t, text, `"paddock backup --from /conf/zoo.cfg --uncommitted -".* "paddock container recover --take-back"`)
+		has(t, text, `"paddock backup --from '?\Q`+filepath.Join(conf, "zoo.cfg")+`\E'? --uncommitted -"`)
+		has(t, text, `"paddock container recover --take-back".* remove this container and its data volumes`)
 	})
 }

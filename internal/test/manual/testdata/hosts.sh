@@ -61,7 +61,9 @@ docker() {
     "compose start zoo"[1-3]) variables "${3#zoo}" && launch "${3#zoo}" env "${environment[@]}" paddock container ;;
     "compose down --volumes") rm -r zk? ;;
     "compose stop zoo"[1-3]) on=${3#zoo} systemctl stop paddock ;;
-    "compose rm --stop --force zoo3") docker compose stop zoo3 && rm -r zk3/conf ;;
+    "compose up -d --force-recreate zoo1") docker compose rm --stop --force zoo1 && docker compose start zoo1 ;;
+    "compose rm --stop --force "*) for host in "${@:5}"; do docker compose stop "$host" && rm -r "zk${host#zoo}/conf"; done ;;
+    "volume rm paddock_data2 paddock_datalog2 paddock_data3 paddock_datalog3") rm -r zk2/data zk3/data ;;
     "volume rm paddock_data3 paddock_datalog3") rm -r zk3/data ;;
     "compose exec -T zoo"[1-3]" "*) set -- "${@/#\/conf\//$PWD/zk${4#zoo}/conf/}" && docker compose exec "${@:4}" ;;
     "compose exec zoo"[1-3]" "*) variables "${3#zoo}" && env "${environment[@]}" "${@:4}" ;;
@@ -76,3 +78,6 @@ shrink_to_zoo1() {
   touch zk1/alone
   docker compose start zoo1
 }
+
+# list_all_servers gives zoo1 the full ZOO_SERVERS when it is next created.
+list_all_servers() { rm zk1/alone; }

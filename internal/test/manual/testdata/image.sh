@@ -5,10 +5,13 @@
 # Without quick failover, a stall of the machine costs no leader.
 : > variables
 steady='ZOO_CFG_EXTRA: admin.operatorsOnly=true quickFailover=false syncLimit=10 preAllocSize=0'
-{
+
+# list_all_servers gives each container the full ZOO_SERVERS when it is next created.
+list_all_servers() {
   echo services:
   for id in 1 2 3; do echo "  zoo$id: {env_file: [$PWD/store, $PWD/variables], environment: {$steady}}"; done
 } > more.yaml
+list_all_servers
 
 # docker compose is a program of its own here.
 docker() {
