@@ -18,7 +18,6 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/shellenv"
-	"paddock/internal/config/shellenv"
 	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/server"
