@@ -76,8 +76,8 @@ func runImport(ctx context.Context, s *shell, a *arguments) error {
 }
 
 // maxEntry limits an entry of an import, in bytes, unless jute.maxbuffer calls for more. It is high because
-// the shell cannot see the servers' own jute.maxbuffer.
-const maxEntry = 256 << 20
+// the shell cannot see the servers' own jute.maxbuffer. At 256 MiB, the parsers' buffers would double once more.
+const maxEntry = 255 << 20
 
 // parseFile reads a file, or stdin for "-".
 func (s *shell) parseFile(ctx context.Context, name string) (*subtree.Dump, error) {
