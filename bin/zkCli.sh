@@ -4,4 +4,5 @@
 
 # shellcheck source=bin/zkEnv.sh
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh" || exit
-exec "$PADDOCK" cli "$@"
+# These defaults replace PADDOCK_SERVER and the other connection variables, which Apache's script does not read.
+exec "$PADDOCK" cli -server localhost:2181 -client-configuration= "$@"

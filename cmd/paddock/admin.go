@@ -18,14 +18,13 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/config/limit"
 	"paddock/internal/data/session"
-	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/target"
 )
 
 const rightsHelp = `
 Run as root or the server's user, on the server's host or in its container. Otherwise,
-pass --auth with an identity from admin.operators. Unless admin.operatorsOnly is set,
+pass --auth-file with an identity from admin.operators. Unless admin.operatorsOnly is set,
 an identity that can modify every znode also works.`
 
 func adminCommand() *cobra.Command {
@@ -33,20 +32,25 @@ func adminCommand() *cobra.Command {
 		controlCommand("end-session SESSION", "end a session, and delete its ephemeral znodes", `End a session and release its locks. Any server can end any session, except another
 server's local sessions. The client finds out after a delay, so first stop a lock holder
 that may still be working. Most clients open a new session immediately; to stop a
-runaway client, set a limit with "paddock admin set".`+rightsHelp, cobra.ExactArgs(1), endSession, authFlag, dryRunFlag),
+runaway client, set a limit with "paddock admin set".`+rightsHelp,
+			cobra.ExactArgs(1), endSession, target.Operator, dryRunFlag),
 		controlCommand("close-connection SESSION|IP:PORT", "close a connection but keep its session", `Close a connection by session ID or remote address. The client reconnects, possibly
 to another server. You can also close a follower's connection by its address.
-List all servers in --admin, because each knows only its own connections.`+rightsHelp, cobra.ExactArgs(1), closeConnection, authFlag),
+List all servers in --admin, because each knows only its own connections.`+rightsHelp,
+			cobra.ExactArgs(1), closeConnection, target.Operator),
 		keepMembersCommand(),
 		controlCommand("followers", "list the leader's followers with their lag", `List the other servers as the leader sees them. Lag is the number of proposed
 transactions that a follower has not yet acknowledged.
---admin must include the leader.`, cobra.NoArgs, listFollowers),
+--admin must include the leader.`, cobra.NoArgs, listFollowers, target.Anonymous),
 		controlCommand("log-level LEVEL", "change the log level until the next restart",
-			`Set the log level of each server in --admin to error, warn, info or debug.`+rightsHelp, cobra.ExactArgs(1), setLogLevel, authFlag),
+			`Set the log level of each server in --admin to error, warn, info or debug.`+rightsHelp,
+			cobra.ExactArgs(1), setLogLevel, target.Operator),
 		controlCommand("snapshot", "write a snapshot now", `Make each server in --admin write a snapshot to its data directory, and wait up to
-ten minutes for it. The servers keep serving, and do not start a new transaction log.`+rightsHelp, cobra.NoArgs, takeSnapshot, authFlag),
+ten minutes for it. The servers keep serving, and do not start a new transaction log.`+rightsHelp,
+			cobra.NoArgs, takeSnapshot, target.Operator),
 		controlCommand("settings [KEY...]", "print effective settings and their sources",
-			`Print each setting's effective value and its source. Secrets are masked.`, cobra.ArbitraryArgs, listSettings),
+			`Print each setting's effective value and its source. Secrets are masked.`,
+			cobra.ArbitraryArgs, listSettings, target.Anonymous),
 		controlCommand("set KEY=VALUE...", "change client limits and timeouts until the next restart", `Change client limits and timeouts on each server in --admin. Each server applies the
 changes atomically. They are lost on restart, so add them to zoo.cfg too.
 Run the command on each host. It lists the servers that still need the change.
@@ -58,24 +62,19 @@ Limits are enforced per server:
   paddock admin set 'limit.reports=sasl:reports connections=0'
 
 A blocked client's session expires, which releases its locks.
-`+rightsHelp, cobra.MinimumNArgs(1), setSettings, authFlag),
+`+rightsHelp, cobra.MinimumNArgs(1), setSettings, target.Operator),
 		controlCommand("reset KEY...", "revert changes made with set",
 			`Reset settings to their startup values on each server in --admin. Limits that are
-not in zoo.cfg are removed.`+rightsHelp, cobra.MinimumNArgs(1), resetSettings, authFlag))
+not in zoo.cfg are removed.`+rightsHelp, cobra.MinimumNArgs(1), resetSettings, target.Operator))
 }
 
 // controlFlags are those of a command that calls admin servers.
 type controlFlags struct {
 	control.Admin
 	conn   target.Resolver
-	auth   string
 	dryRun bool
 	out    output.Control
 	notes  io.Writer
-}
-
-func authFlag(cmd *cobra.Command, c *controlFlags) {
-	cmd.Flags().StringVar(&c.auth, "auth", "ip:", "the identity as `SCHEME:DATA`: digest:USER:PASSWORD, x509: or ip:")
 }
 
 func dryRunFlag(cmd *cobra.Command, c *controlFlags) {
@@ -83,7 +82,8 @@ func dryRunFlag(cmd *cobra.Command, c *controlFlags) {
 }
 
 func controlCommand(use, short, long string, args cobra.PositionalArgs,
-	run func(context.Context, *controlFlags, []string) error, flags ...func(*cobra.Command, *controlFlags)) *cobra.Command {
+	run func(context.Context, *controlFlags, []string) error,
+	kind target.Kind, flags ...func(*cobra.Command, *controlFlags)) *cobra.Command {
 	var c controlFlags
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: args,
@@ -92,21 +92,20 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 			if err := load(&c.conn); err != nil {
 				return err
 			}
-			c.Admin, c.out.To, c.notes = c.conn.Admin(c.Servers), cmd.OutOrStdout(), cmd.ErrOrStderr()
-			c.Authorization = strings.TrimSpace(strings.Replace(c.auth, ":", " ", 1))
+			c.Admin, c.out.To, c.notes = c.conn.Admin(cmd.Context(), c.Servers), cmd.OutOrStdout(), cmd.ErrOrStderr()
 			if _, err := c.URLs(); err != nil {
 				return &exitError{2, fmt.Errorf("--admin: %w", err)}
 			}
-			var lookupErr error
+			var hint, err error
 			if !cmd.Flags().Changed("admin") {
-				lookupErr = c.conn.FindAdmin(cmd.Context(), &c.Admin)
+				hint, err = c.conn.FindAdmin(cmd.Context(), &c.Admin)
 			}
-			if errors.Is(lookupErr, local.ErrSeveral) {
-				return lookupErr
+			if err != nil {
+				return err
 			}
-			err := run(cmd.Context(), &c, args) // even after lookupErr: keep-members waits for a server that is starting
+			err = run(cmd.Context(), &c, args) // even after a hint: keep-members waits for a server that is starting
 			if _, usage := errors.AsType[*exitError](err); err != nil && !usage {
-				err = errors.Join(err, lookupErr)
+				err = errors.Join(err, hint)
 			}
 			if advice := c.Advice(err); advice != "" {
 				return fmt.Errorf("%w\n%s", err, advice)
@@ -114,7 +113,7 @@ func controlCommand(use, short, long string, args cobra.PositionalArgs,
 			return err
 		},
 	}
-	connectFlags(cmd, &c.conn, target.Anonymous)
+	connectFlags(cmd, &c.conn, kind)
 	cmd.Flags().StringSliceVar(&c.Servers, "admin", []string{"127.0.0.1:8080"}, "the admin `SERVERS` of one ensemble: HOST:PORT or URLs")
 	cmd.Flags().BoolVar(&c.out.JSON, "json", false, "print one JSON object per line")
 	for _, define := range flags {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/ops/probe/control"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 )
 
@@ -37,7 +38,7 @@ func keepMembersCommand() *cobra.Command {
 	f := keepFlags{timeout: time.Minute}
 	cmd := controlCommand("keep-members ID,...",
 		"remove all but the listed servers from an ensemble in containers", keepMembersHelp,
-		cobra.ExactArgs(1), f.run, authFlag, dryRunFlag)
+		cobra.ExactArgs(1), f.run, target.Operator, dryRunFlag)
 	cmd.Flags().Var((*dial.Timeout)(&f.timeout), "timeout", "how long to try: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "succeed only when every listed server is a member")
 	cmd.Flags().StringVar(&f.voters, "voters", "", "only remove members; `ID,...` are the current voters")

@@ -36,12 +36,12 @@ type backupFlags struct {
 	source   target.BackupSource
 	after    *proto.Zxid
 	json     bool
-	conn     target.Resolver
+	conn     *target.Resolver
 	schedule scheduleFlags
 }
 
 func backupCommand() *cobra.Command {
-	var b backupFlags
+	b := backupFlags{conn: new(target.Resolver)}
 	cmd := &cobra.Command{
 		Use:   "backup DIR|s3://BUCKET/PREFIX|-",
 		Short: "take a full or incremental backup",
@@ -66,8 +66,8 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 			return plainInterrupt(userdir.Explain(b.run(cmd.Context(), args[0])))
 		},
 	}
-	b.from = localFromFlag(cmd)
-	connectFlags(cmd, &b.conn, target.Anonymous)
+	b.from = fromFlag(cmd)
+	connectFlags(cmd, b.conn, target.Anonymous)
 	b.schedule.define(cmd)
 	f := cmd.Flags()
 	f.StringVar(&b.source.Server, "server", "", "the client address of the server being backed up, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
@@ -141,7 +141,7 @@ func (b *backupFlags) check(cmd *cobra.Command, args []string) error {
 
 // openServer completes b.Options.
 func (b *backupFlags) openServer(ctx context.Context) error {
-	if err := load(&b.conn); err != nil {
+	if err := load(b.conn); err != nil {
 		return err
 	}
 	files, err := b.conn.BackupFiles(ctx, &b.source)

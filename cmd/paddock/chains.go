@@ -96,7 +96,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		return cmp.Or(err, printErr)
 	}
 	// Failed runs are repeated, since the server and the store may start later. These faults would stay.
-	if err := load(&b.conn); err != nil {
+	if err := load(b.conn); err != nil {
 		return err
 	}
 	var schedule chains.Schedule
@@ -120,7 +120,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 			if last := schedule.Status().LastSuccess; !last.IsZero() {
 				age = time.Since(last).Round(time.Second).String()
 			}
-			log.Error("backup failed; will retry", "err", userdir.Explain(err), "last_success_age", age)
+			log.Error("backup failed; will retry", "err", b.conn.Explain(userdir.Explain(err)), "last_success_age", age)
 		}
 		debug.FreeOSMemory() // the process idles beside the server
 	})

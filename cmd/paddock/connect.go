@@ -19,12 +19,15 @@ func newResolver() *target.Resolver {
 	return &target.Resolver{Stderr: os.Stderr, Args: os.Args[1:], Open: openFiles}
 }
 
-// connectFlags initializes r, and adds its flags to cmd.
+// connectFlags initializes r, and adds its flags to cmd, which must have its RunE.
 func connectFlags(cmd *cobra.Command, r *target.Resolver, kind target.Kind) {
 	*r = *newResolver()
 	var flags flag.FlagSet
 	r.Define(&flags, kind)
 	cmd.Flags().AddGoFlagSet(&flags)
+	r.Given = cmd.Flags().Changed
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return r.Explain(run(cmd, args)) }
 }
 
 // load reads the files that the flags of r name. They stay loaded until the command ends.
@@ -49,16 +52,23 @@ func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
 	a.Timeout = timeout
 	cmd.Flags().BoolVar(&a.json, "json", false, "print one JSON object per line")
 	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each response: a `TIME` such as 10s, or milliseconds")
-	cmd.Flags().StringArrayVar(&a.servers, "server", nil, "the servers to query, as `HOST:PORT,...` (same as an argument); may be repeated")
+	cmd.Flags().StringArrayVar(&a.servers, "server", nil,
+		"the servers to query, as `HOST:PORT,...` (same as an argument); may be repeated"+target.VariableHelp("server"))
 }
 
-// open completes a.Client, and returns the addresses in --server and args.
-func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {
-	if err := load(&a.conn); err != nil {
-		return nil, err
-	}
+// load completes a.Client.
+func (a *askFlags) load() error {
+	err := load(&a.conn)
 	a.Client = a.conn.Words(a.Timeout)
 	a.DialAlternate = words.DialAlternate
+	return err
+}
+
+// open is like load, and returns the addresses in --server and args.
+func (a *askFlags) open(ctx context.Context, args []string) ([]string, error) {
+	if err := a.load(); err != nil {
+		return nil, err
+	}
 	return a.conn.Addrs(ctx, append(a.servers, args...))
 }
 

@@ -45,7 +45,8 @@ or a package, archive or container installation). Only that page then requires t
 
 For multiple ensembles, repeat --server and prefix each connect string with NAME=. The same
 prefix limits --from, --clients, --admin or --client-configuration to one ensemble. Other
-flags apply to all.
+flags apply to all. With several ensembles, --no-login or --rest-properties, the console
+ignores the PADDOCK_ variables.
 
 The exit status is 0 after an interrupt, 2 if the command line or a file is wrong, and 1 if
 the port cannot be opened.`
@@ -81,6 +82,9 @@ func consoleCommand() *cobra.Command {
 				return &exitError{2, fmt.Errorf("--write-log: %w", err)}
 			}
 			defer flush()
+			if origin := o.conn.Origin(); origin != "" {
+				o.Log.Info(origin)
+			}
 			return o.serve(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
@@ -118,7 +122,13 @@ func (o *consoleFlags) complete(ctx context.Context, listenGiven bool) (err erro
 			return err
 		}
 	}
-	if o.Ensembles, err = o.ensembleFlags.open(endpoints); err != nil {
+	// Otherwise the operator's identity would be lent to other people, or sent to other clusters.
+	if !o.noLogin && o.properties == "" && len(o.servers) <= 1 {
+		if err := o.conn.ReadVariables(); err != nil {
+			return err
+		}
+	}
+	if o.Ensembles, err = o.ensembleFlags.open(ctx, endpoints); err != nil {
 		return err
 	}
 	if err := o.loadKeyStore(); err != nil {
@@ -133,12 +143,11 @@ func (o *consoleFlags) complete(ctx context.Context, listenGiven bool) (err erro
 // takeDefaultFiles gives a console without a target the local server's files. They always demand the token,
 // since other users of the machine may not read them. If nothing else demands it, programs still need none.
 func (o *consoleFlags) takeDefaultFiles(ctx context.Context) error {
-	namesNothing := len(o.servers)+len(o.from) == 0 && o.properties == ""
-	if !namesNothing || o.noLogin {
+	if len(o.servers) > 0 || o.properties != "" || o.noLogin {
 		return nil
 	}
 	e := o.Ensembles[0]
-	from, err := o.conn.Console(ctx, e.Login, e.Admin != nil)
+	from, err := o.conn.Console(ctx, e.Login, e.From, e.Admin != nil)
 	if err != nil {
 		return err
 	}

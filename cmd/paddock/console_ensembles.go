@@ -4,6 +4,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"regexp"
@@ -13,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/web/console/api"
@@ -30,10 +30,12 @@ const defaultEnsemble = "default"
 
 func (o *ensembleFlags) define(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVar(&o.servers, "server", nil, "the servers of an ensemble, as `HOST:PORT,...` (default "+dial.DefaultServer+")")
+	f.StringArrayVar(&o.servers, "server", nil,
+		"an ensemble's servers, as `HOST:PORT,...`"+target.VariableHelp("server")+" (default "+dial.DefaultServer+")")
 	f.StringArrayVar(&o.from, "from", nil, "read history from this `SOURCE`: a server's zoo.cfg, its data directory or DATADIR,DATALOGDIR")
 	f.StringArrayVar(&o.clients, "clients", nil, "also identify clients from this `FILE`, as paddock history does; may be repeated")
-	f.StringArrayVar(&o.settings, "client-configuration", nil, "a zkCli properties `FILE`")
+	f.StringArrayVar(&o.settings, "client-configuration", nil,
+		"a zkCli properties `FILE`"+target.VariableHelp("client-configuration"))
 	f.StringArrayVar(&o.admin, "admin", nil, "end sessions through these admin `SERVERS`: HOST:PORT or URLs, comma-separated")
 	connectFlags(cmd, &o.conn, target.Session) // it skips the flags that cmd has
 }
@@ -49,7 +51,7 @@ func cutName(text string) (name, value string) {
 }
 
 // open returns the ensembles of the endpoints and the flags. They stay loaded until the command ends.
-func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, error) {
+func (o *ensembleFlags) open(ctx context.Context, endpoints []gateway.Endpoint) ([]*api.Ensemble, error) {
 	list, err := o.list(endpoints)
 	if err != nil {
 		return nil, err
@@ -67,7 +69,7 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 		return nil, err
 	}
 	for _, e := range list {
-		e.From, e.Login.File = cmp.Or(from[e.Name], from[""]), cmp.Or(settings[e.Name], settings[""])
+		e.From, e.Login.File = cmp.Or(from[e.Name], from[""]), cmp.Or(settings[e.Name], settings[""], o.conn.File)
 		cobra.OnFinalize(e.Login.Close)
 		err := e.Login.Load(os.Stderr)
 		files := new(past.Files)
@@ -78,8 +80,9 @@ func (o *ensembleFlags) open(endpoints []gateway.Endpoint) ([]*api.Ensemble, err
 			e.Login.ExpectLocalServer(files.Config)
 		}
 		if servers := cmp.Or(admin[e.Name], admin[""]); err == nil && servers != "" {
-			e.Admin = strings.Split(servers, ",")
-			_, err = control.Admin{Servers: e.Admin, TLS: e.Login.TLS()}.URLs()
+			client := target.AdminClient(ctx, &e.Login.Settings, strings.Split(servers, ","))
+			e.Admin = client.Servers
+			_, err = client.URLs()
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the ensemble %s: %w", e.Name, err)

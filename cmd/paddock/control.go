@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +16,7 @@ import (
 	"paddock/internal/observe/logging"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/target"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/server/admin"
 	"paddock/internal/sys/buildinfo"
 )
@@ -147,14 +147,13 @@ func modeCommand() *cobra.Command {
 			return srvr
 		})
 	})
-	connectFlags(cmd, &conn, target.Anonymous)
+	connectFlags(cmd, &conn, target.Script)
 	return cmd
 }
 
 func isLoopbackOrWildcard(addr string) bool {
 	host, _, _ := net.SplitHostPort(addr)
-	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || ip.IsLoopback() || ip.IsUnspecified()
+	return dial.IsLoopback(host) || net.ParseIP(host).IsUnspecified()
 }
 
 func initializeCommand() *cobra.Command {

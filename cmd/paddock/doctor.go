@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,14 +40,16 @@ func doctorCommand() *cobra.Command {
 		Long:    doctorHelp,
 		Example: "  paddock doctor /etc/zookeeper/zoo.cfg\n  paddock doctor zk1:2181 zk2:2181 zk3:2181 --skip clock",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if opt.Files, args, err = filesAndServers(args); err == nil {
+			opt.Files, args, err = filesAndServers(args)
+			switch {
+			case err != nil:
+			case len(opt.Files) > 0 && len(args)+len(ask.servers) == 0: // not the default server
+				err = ask.load()
+			default:
 				opt.Addrs, err = ask.open(cmd.Context(), args)
 			}
 			if err != nil {
 				return &exitError{2, err}
-			}
-			if len(opt.Files) > 0 && len(args)+len(ask.servers) == 0 {
-				opt.Addrs = nil // not the default server
 			}
 			opt.Client, opt.Progress = ask.Client, terminal.NewProgress(os.Stderr)
 			if len(opt.Files)+len(args)+len(ask.servers) == 0 {
@@ -54,7 +57,7 @@ func doctorCommand() *cobra.Command {
 					return err
 				}
 			}
-			return runDoctor(cmd, opt, ask.json)
+			return runDoctor(cmd, opt, &ask)
 		},
 	}
 	ask.define(cmd, 5*time.Second)
@@ -62,7 +65,7 @@ func doctorCommand() *cobra.Command {
 	return cmd
 }
 
-func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
+func runDoctor(cmd *cobra.Command, opt doctor.Options, ask *askFlags) error {
 	report, err := doctor.Examine(cmd.Context(), opt)
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -70,7 +73,10 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, asJSON bool) error {
 	case err != nil:
 		return &exitError{2, err}
 	}
-	if err = output.Doctor(cmd.OutOrStdout(), report, asJSON); err == nil && !report.Healthy() {
+	if err = output.Doctor(cmd.OutOrStdout(), report, ask.json); err == nil && !report.Healthy() {
+		if slices.ContainsFunc(report.Servers, func(s doctor.Server) bool { return s.State == "down" }) {
+			return errors.New(ask.conn.Origin())
+		}
 		return errors.New("") // the report says why
 	}
 	return err

@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/shell"
+	"paddock/internal/ops/target"
 	"paddock/internal/sys/typo"
 )
 
@@ -43,10 +45,10 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	const width = 100
 	var general, tls, login pflag.FlagSet
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		switch f.Name {
-		case "client-configuration", "tls", "tls-cert", "tls-keystore", "tls-keystore-password-file", "tls-truststore", "tls-truststore-password-file":
+		switch {
+		case slices.Contains(target.TLSFlags, f.Name):
 			tls.AddFlag(f)
-		case "auth", "jaas", "kerberos", "keytab", "principal", "sasl-password-file", "sasl-user", "server-principal":
+		case slices.Contains(target.LoginFlags, f.Name):
 			login.AddFlag(f)
 		default:
 			general.AddFlag(f)

@@ -149,7 +149,7 @@ func pastArgs(opt *pastFlags, required int, moments ...*past.Moment) cobra.Posit
 
 // pastCommand completes cmd. finding says when its exit status is 1.
 func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.Records) error, finding string, cmd *cobra.Command) *cobra.Command {
-	from := localFromFlag(cmd)
+	from := fromFlag(cmd)
 	cmd.Flags().BoolVar(&opt.json, "json", false, "print one JSON object per line")
 	cmd.Long = fmt.Sprintf("%s\n\nReads a server's logs and snapshots. The server can be running.\n%s\n"+
 		"The exit status is 1 if %s, and 2 on error.", cmd.Short, localHelp+"\n"+momentHelp, finding)

@@ -266,8 +266,7 @@ func TestLocalToolsWithoutLocalhostInTheCertificate(t *testing.T) {
 				h.serve(packageConfig, "dataDir=@/data admin.enableServer=false "+keys)
 				flags := tlsFlagsOf(ca, "operator")
 				given := " --server 127.0.0.1:" + regexp.MustCompile(`\d+`).FindString(keys)
-				h.write("@/any-host", "zookeeper.ssl.hostnameVerification=false")
-				h.createAndDelete(flags+given+" --client-configuration @/any-host", "a")
+				h.createAndDelete(flags+given, "a")
 
 				const rejected = "failed to verify"
 				succeeded := regexp.MustCompile(`backup=|1 created|: standalone`)
@@ -278,9 +277,7 @@ func TestLocalToolsWithoutLocalhostInTheCertificate(t *testing.T) {
 						t.Errorf("%s:\n%s", line, out)
 					}
 				}
-				h.want("doctor"+given+flags, 1, rejected)
-				h.want(undoConfig+" --from "+packageConfig+given+flags, 1, rejected)
-				h.want("backup @/backups --from "+packageConfig+given+flags, 0, rejected)
+				h.want("status --timeout 60s"+given+flags, 0)
 
 				_, log := startLogged(t, h.command("console"+flags), "token=")
 				token := regexp.MustCompile(`token=(\w+)`).FindStringSubmatch(log.String())[1]

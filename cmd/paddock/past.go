@@ -25,14 +25,9 @@ it has no zone), an age (90m), or now. 0x1f^ means just before that transaction.
 
 // fromFlag adds the flag that says where the snapshots and logs are.
 func fromFlag(cmd *cobra.Command) *string {
-	return cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
+	from := cmd.Flags().String("from", config.DefaultDataDir(os.Getenv),
 		"read this `SOURCE`: a zoo.cfg, a data directory, DATADIR,DATALOGDIR, a backup, s3://BUCKET/PREFIX, DESTINATION@SERIES, archives, - or an admin server snapshot")
-}
-
-// localFromFlag is like fromFlag, but hides the default path in help: the command first looks for a local server.
-func localFromFlag(cmd *cobra.Command) *string {
-	from := fromFlag(cmd)
-	cmd.Flags().Lookup("from").DefValue = ""
+	cmd.Flags().Lookup("from").DefValue = "" // not in help: the command also looks for a local server
 	return from
 }
 

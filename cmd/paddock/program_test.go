@@ -17,6 +17,7 @@ import (
 	"paddock/internal/ops/target"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
+	"paddock/internal/test/testutil"
 )
 
 const patience = servertest.Patience
@@ -68,6 +69,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
+	testutil.UnsetConnectionVariables()
 	os.Exit(m.Run())
 }
 

@@ -41,7 +41,7 @@ func TestDefaultSourceMustBeTheServers(t *testing.T) {
 	must(t, openDefault(slowRelay(t, first.Addr()))) // a forwarded port
 	_, _, writeErr := r.OpenForWrite(t.Context(), first.DataDir, false, "/config")
 	for _, err := range []error{openDefault(second.Addr()), writeErr} {
-		if err == nil || !strings.Contains(err.Error(), "the default of --from") {
+		if err == nil || !strings.Contains(err.Error(), "does not use "+first.DataDir) {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -53,7 +53,8 @@ var commonFlags = []struct {
 	{"TLS flags", "Each of these commands also reads zkCli's properties from ~CLIENT_JVMFLAGS~ and ~JVMFLAGS~.",
 		strings.Fields("tls tls-truststore tls-truststore-password-file tls-keystore tls-cert tls-keystore-password-file client-configuration")},
 	{"Session flags", "These apply to commands that open a session. Choose at most one of DIGEST-MD5, Kerberos and a JAAS file.",
-		strings.Fields("server timeout auth sasl-user sasl-password-file kerberos keytab principal server-principal jaas")},
+		strings.Fields("server timeout auth auth-file sasl-user sasl-password-file " +
+			"kerberos keytab principal server-principal jaas")},
 }
 
 // below yields all commands below cmd, each before its own.

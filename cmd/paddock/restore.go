@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -19,6 +18,7 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/target"
 	"paddock/proto"
 )
 
@@ -46,7 +46,7 @@ admin server snapshot. --dry-run prints the restore point, the target and what w
 --to writes to a stopped server's directories, which must be empty or unchanged since an earlier
 restore. In an ensemble, start that server first, then the others with empty directories.
 --admin replaces all data in a running server or ensemble. Run it on the leader's host as root
-or the server's user, or pass --auth: digest:USER:PASSWORD, x509: or ip: (the default).
+or the server's user, or pass --auth-file with digest:USER:PASSWORD, x509: or ip: (the default).
 In both cases, stop your applications first, and pass --expire-sessions. Without it, old
 sessions return with their locks until they time out, and a former leader can take over.
 
@@ -54,6 +54,7 @@ sessions return with their locks until they time out, and a former leader can ta
 overwrites and deletes znodes. Versions and sequence counters never decrease. Stop the
 applications that use the subtree first. If it has ephemeral znodes, the command lists their
 sessions. Without -i, it then waits ten seconds if standard error is a terminal, and continues.
+Without --from and --server, it uses the local server, as undo does.
 
 ` + momentHelp + `
 The exit status is 1 if the restore fails or is canceled, and 2 for a usage error.`,
@@ -112,7 +113,7 @@ func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
 // checkUnused refuses the flags that a whole restore would ignore.
 func (r *restoreFlags) checkUnused(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
-		forAdmin := f.Name == "auth" || f.Name == "client-configuration" || strings.HasPrefix(f.Name, "tls")
+		forAdmin := f.Name == "auth" || f.Name == "auth-file" || slices.Contains(target.TLSFlags, f.Name)
 		switch {
 		case err != nil, slices.Contains([]string{"from", "at", "to", "admin", "json", "dry-run", "interactive", "expire-sessions"}, f.Name):
 		case !forAdmin:
@@ -184,9 +185,9 @@ func (r *restoreFlags) offline(ctx context.Context, files *past.Files, opt backu
 }
 
 func (r *restoreFlags) online(ctx context.Context, files *past.Files, opt backup.RestoreOptions) (backup.Restore, error) {
+	r.conn.Kind = target.Operator
 	if err := load(&r.conn); err != nil {
 		return backup.Restore{}, err
 	}
-	to := r.conn.Admin(r.admin)
-	return backup.RestoreOnline(ctx, files, r.at, to, opt)
+	return backup.RestoreOnline(ctx, files, r.at, r.conn.Admin(ctx, r.admin), opt)
 }

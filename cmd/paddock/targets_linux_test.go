@@ -22,7 +22,8 @@ func (h *testHost) serveMarked(file string, port, adminPort int) *process.Proces
 	if file == "" {
 		p, _ = h.start("server")
 	} else {
-		p, _ = h.serve(file, fmt.Sprintf("dataDir=@/data%d clientPort=%[1]d admin.serverPort=%d", port, adminPort))
+		const keys = "dataDir=@/data%d clientPort=%[1]d admin.serverPort=%d admin.enableServer=%t"
+		p, _ = h.serve(file, fmt.Sprintf(keys, port, adminPort, adminPort != 0))
 	}
 	h.want(fmt.Sprintf("cli -server localhost:%d create /port %[1]d", port), 0)
 	h.createAndDelete(fmt.Sprint("-server localhost:", port), fmt.Sprint(port))
@@ -36,8 +37,8 @@ var targetProbes = []struct{ line, pattern string }{
 	{"get /port", `(?m)^(\d+)$`},
 	{"doctor --skip disk,clock --timeout 60s --json", `"address":"[^"]*:(\d+)","state":"standalone"`},
 	{"admin settings clientPort", `clientPort=(\d+)`},
-	{undoConfig + " -n", `written to localhost:(\d+)`},
-	{"restore --path /config --at 0x5 -n", `written to localhost:(\d+)`},
+	{undoConfig + " -n", `written to \S+:(\d+)`},
+	{"restore --path /config --at 0x5 -n", `written to \S+:(\d+)`},
 }
 
 // targets returns the port that each of targetProbes uses, then those of backup and the console. "-" is none.
@@ -105,26 +106,35 @@ func TestTargets(t *testing.T) {
 		"unlisted2181": func(h *testHost) { h.serveMarked("@/unlisted.cfg", 2181, 8080) },
 		"package2181":  func(h *testHost) { h.serveMarked(packageConfig, 2181, 8082) },
 		"package2182":  func(h *testHost) { h.serveMarked(packageConfig, 2182, 8082) },
+		"remote2184":   func(h *testHost) { h.serveMarked("@/remote.cfg", 2184, 0) },
 		"debian2183":   func(h *testHost) { h.serveMarked(debianConfig, 2183, 8083) },
 	}
-	for _, tt := range []struct{ want, servers string }{
+	for _, tt := range []struct{ want, servers, variable string }{
 		// cli, status, get, doctor, admin, undo, restore --path, backup, console
-		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain"},
-		{"-    -    2181 -    -    -    -    2181 -   ", "stopped"},
-		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181"},
-		{"2181 2181 2181 2181 2181 2181 -    2181 2181", "package2181"},
-		{"-    -    2182 2182 2182 2182 -    2182 2182", "package2182"},
-		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain package2182"},
-		{"-    -    -    -    -    -    -    -    -   ", "stopped package2182"},
-		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181 package2182"},
-		{"-    -    -    -    -    -    -    -    -   ", "package2182 debian2183"},
+		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain", ""},
+		{"-    -    2181 -    -    -    -    2181 -   ", "stopped", ""},
+		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181", ""},
+		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "package2181", ""},
+		{"-    -    2182 2182 2182 2182 2182 2182 2182", "package2182", ""},
+		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain package2182", ""},
+		{"-    -    -    -    -    -    -    -    -   ", "stopped package2182", ""},
+		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181 package2182", ""},
+		{"-    -    -    -    -    -    -    -    -   ", "package2182 debian2183", ""},
+		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain package2182", "localhost"},
+		{"2182 2182 2181 2182 2182 2182 2182 2181 2182", "plain package2182", "127.0.0.1:1,localhost:2182"},
+		{"2183 2183 -    2183 2183 2183 2183 -    2183", "package2182 debian2183", "localhost:2183"},
+		{"2184 2184 2181 2184 -    -    -    2181 2184", "plain remote2184", "localhost:2184"},
+		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181 package2182", "localhost:2181"},
+		{"-    -    2181 -    -    -    -    2181 -   ", "plain", "192.0.2.1:2181"}, // the test's network has no route
+		{"-    2182 2182 2182 2182 -    -    2182 -   ", "package2182", "localhost:2182/chroot"},
 	} {
-		t.Run(tt.servers, func(t *testing.T) {
+		t.Run(tt.servers+" "+strings.ReplaceAll(tt.variable, "/", ""), func(t *testing.T) {
 			t.Parallel()
 			onTestHost(t, func(h *testHost) {
 				for name := range strings.FieldsSeq(tt.servers) {
 					servers[name](h)
 				}
+				h.setenv("PADDOCK_SERVER=" + tt.variable)
 				if got, want := h.targets(), strings.Join(strings.Fields(tt.want), " "); got != want {
 					t.Errorf("got ports %s, want %s", got, want)
 				}

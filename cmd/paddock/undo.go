@@ -45,13 +45,12 @@ sessions, waits ten seconds if standard error is a terminal, and reverts them al
 ` + momentHelp + `
 The exit status is 1 if there is nothing to undo, or the command fails or is canceled, and 2 for a usage error.`,
 		Example: `  paddock undo /config -i --since 10m
-  paddock undo /config -i --acls --since 10m --auth digest:shop:PASSWORD
+  paddock undo /config -i --acls --since 10m --auth-file shop.auth
   paddock undo /config/db -i --values --since 0x1f --from /var/backups/zookeeper --server zk1:2181`,
 	}
 	var w writeFlags
 	var s past.Query
-	from, f := localFromFlag(cmd), cmd.Flags()
-	w.define(cmd)
+	from, f := fromFlag(cmd), cmd.Flags()
 	f.Var(&s.Since, "since", "undo changes since this point in time")
 	f.Var(&s.Until, "until", "undo changes up to this point in time")
 	f.Func("session", "undo only the changes by the session with this `ID`, such as 0x1000a2b; separate several with commas", w.setSessions)
@@ -70,10 +69,6 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		files, c, err := w.open(cmd.Context(), *from, s.Since, s.Until, args[0])
-		if err != nil && !errors.As(err, new(*exitError)) && !w.namedSource && cmd.Context().Err() == nil {
-			files, c, err = w.conn.OpenLocalForWrite(cmd.Context(), args[0], err)
-			err = plainInterrupt(err)
-		}
 		if err != nil {
 			return err
 		}
@@ -87,6 +82,7 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 			return target, err
 		})
 	}
+	w.define(cmd)
 	return cmd
 }
 

@@ -37,8 +37,8 @@ func ScriptArgs(args []string) ([]string, error) {
 	if file := setup.ClientJAASFile(); file != "" {
 		os.Setenv("CLIENT_JVMFLAGS", "-Djava.security.auth.login.config="+file+" "+os.Getenv("CLIENT_JVMFLAGS"))
 	}
-	if script == "zkCli.sh" {
-		return append([]string{"paddock", "cli"}, rest...), nil
+	if script == "zkCli.sh" { // the flags replace the connection variables, as in bin/zkCli.sh
+		return append([]string{"paddock", "cli", "-server", "localhost:2181", "-client-configuration="}, rest...), nil
 	}
 	var padded [2]string // a missing argument is ""
 	copy(padded[:], rest)

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
 )
@@ -116,7 +117,7 @@ func (c *command) explainUsage(err error) error {
 
 // shell is one run: where to connect and where to print.
 type shell struct {
-	login    dial.Login
+	login    target.Resolver
 	strict   bool // stop at the first command that fails
 	typed    bool // a person has typed the single command, and can answer a question
 	in       io.Reader
@@ -136,14 +137,17 @@ func (s *shell) options(args []string) ([]string, error) {
 	if err := fs.Parse(args); err != nil {
 		return nil, s.explainFlag(err)
 	}
-	return fs.Args(), s.login.Load(s.err)
+	given := map[string]bool{}
+	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	s.login.Stderr, s.login.Given = s.err, func(name string) bool { return given[name] }
+	return fs.Args(), s.login.Explain(s.login.LoadShell())
 }
 
 // flags defines the options before the command, and gives them their defaults.
 func (s *shell) flags() *flag.FlagSet {
 	fs := flag.NewFlagSet("cli", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	s.login.Define(fs)
+	s.login.Define(fs, target.Session)
 	fs.BoolVar(&s.login.ReadOnly, "r", false, "")
 	fs.BoolVar(&s.login.Wait, "waitforconnection", false, "")
 	fs.BoolVar(&s.strict, "stop-on-error", false, "")

@@ -23,6 +23,7 @@ import (
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 	"paddock/zk"
 	"paddock/zktest"
 )
@@ -42,6 +43,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the commands print into te
 const beShell = "PADDOCK_TEST_SHELL"
 
 func TestMain(m *testing.M) {
+	testutil.UnsetConnectionVariables()
 	guard.Main()
 	time.Local = time.UTC
 	if os.Getenv("PADDOCK_TIMED") == "" {

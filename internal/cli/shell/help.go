@@ -24,29 +24,32 @@ func Usage(w io.Writer) {
        paddock cli CMD --help           explain a command
 
 options:
-	-server H:P[,H:P...][/chroot]  servers to try (default `+dial.DefaultServer+`)
+	-server H:P[,H:P...][/chroot]  servers to try (default `+dial.DefaultServer+`) [PADDOCK_SERVER]
 	-timeout TIME                  session timeout: 10s, or milliseconds (default 30s)
 	-auth scheme:data              a credential, e.g. digest:user:password; may be repeated
+	-auth-file FILE                one credential per line, hidden from ps [PADDOCK_AUTH_FILE]
 	-r                             accept a read-only server
 	-waitforconnection             wait up to -timeout for a connection
 	-stop-on-error                 stop at the first failed line of FILE
 	--json                         print each result as a JSON line; may follow CMD
-	-client-configuration FILE     zkCli's properties, which CLIENT_JVMFLAGS can also set
+	-client-configuration FILE     zkCli's properties, as in CLIENT_JVMFLAGS [PADDOCK_CLIENT_CONFIGURATION]
 
 TLS (a key store or trust store is PEM, PKCS#12 or JKS, and implies -tls):
-	-tls                                connect with TLS
-	-tls-truststore FILE                trusted certificates (default: the system's)
-	-tls-truststore-password-file FILE  the trust store password
-	-tls-keystore FILE                  the client's key and certificate
-	-tls-cert FILE                      the certificate, if that file has only the key
-	-tls-keystore-password-file FILE    the key store password
+	-tls                                connect with TLS [PADDOCK_TLS]
+	-tls-truststore FILE                trusted CAs (default: the system's) [PADDOCK_TLS_TRUSTSTORE]
+	-tls-truststore-password-file FILE  its password [PADDOCK_TLS_TRUSTSTORE_PASSWORD_FILE]
+	-tls-keystore FILE                  the client's key and certificate [PADDOCK_TLS_KEYSTORE]
+	-tls-keystore-password-file FILE    its password [PADDOCK_TLS_KEYSTORE_PASSWORD_FILE]
+	-tls-cert FILE                      the certificate, if not in the key store [PADDOCK_TLS_CERT]
 
 SASL:
-	-sasl-user NAME -sasl-password-file FILE  DIGEST-MD5
-	-kerberos                                 Kerberos, with the ticket from kinit
-	-keytab FILE -principal NAME              Kerberos, with a keytab
-	-server-principal NAME                    for Kerberos (default zookeeper/_HOST)
-	-jaas FILE                                either, from a JAAS file's Client section
+	-sasl-user NAME           DIGEST-MD5 [PADDOCK_SASL_USER]
+	-sasl-password-file FILE  that user's password [PADDOCK_SASL_PASSWORD_FILE]
+	-kerberos                 Kerberos, with the ticket from kinit [PADDOCK_KERBEROS]
+	-keytab FILE              Kerberos, with a keytab [PADDOCK_KEYTAB]
+	-principal NAME           the principal in the keytab [PADDOCK_PRINCIPAL]
+	-server-principal NAME    for Kerberos (default zookeeper/_HOST) [PADDOCK_SERVER_PRINCIPAL]
+	-jaas FILE                either, from a JAAS file's Client section [PADDOCK_JAAS]
 
 commands:
 `)

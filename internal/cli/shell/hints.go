@@ -31,7 +31,7 @@ const (
 
 	quoteHint = "Put a value with spaces between single quotes, as in 'hello world'."
 	aclHint   = "An ACL looks like world:anyone:r,ip:10.0.0.0/8:cdrwa. For a password, run `addauth digest USER:PASSWORD` and use the ACL auth::cdrwa."
-	loginHint = "Log in with `addauth digest USER:PASSWORD`, or with -auth digest:USER:PASSWORD before the command."
+	loginHint = "Log in with `addauth digest USER:PASSWORD`, or with -auth-file FILE before the command."
 
 	programHint = "Put -- between the path and the program, as in /locks/a -- echo hi."
 )

@@ -4,12 +4,15 @@ package shell
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/progress"
+	"paddock/internal/ops/znodes/dial"
+	"paddock/zk"
 )
 
 // output is stdout or stderr. It records the first write error, so that incomplete output
@@ -107,6 +110,10 @@ func (s *shell) advises() bool { return s.err.terminal && !s.json }
 // printFailure prints the error that has ended a command, and for a person its remedy.
 func (s *shell) printFailure(err error) {
 	s.printError(err)
+	denied := errors.Is(err, zk.ErrAuthFailed) || errors.Is(err, zk.ErrNoAuth)
+	if origin := s.login.Origin(); origin != "" && (denied || errors.As(err, new(dial.Unreachable))) {
+		s.warn("(%s)", origin)
+	}
 	if hint := hintOf(err); hint != "" && s.advises() {
 		s.warn("%s", hint)
 	}

@@ -59,6 +59,10 @@ func TestTLS(t *testing.T) {
 	settings := ca.Keys("ssl.", ca.Issue("server", certtest.Hosts("127.0.0.1")))
 	settings["secureClientPort"], settings["secureClientPortAddress"] = port, "127.0.0.1"
 	plain := zktest.Start(t, secure.Enable(), zktest.WithSettings(settings)).Addr()
+	otherPort := strconv.Itoa(testport.Free(t))
+	other := ca.Keys("ssl.", ca.Issue("198.51.100.7", certtest.Hosts("198.51.100.7")))
+	other["secureClientPort"], other["secureClientPortAddress"] = otherPort, "127.0.0.1"
+	zktest.Start(t, secure.Enable(), zktest.WithSettings(other))
 
 	app, password := ca.Issue("app"), privateFile(t, certtest.Password+"\n")
 	pem := " -tls-truststore " + ca.TrustStore(certtest.PEM) + " -tls-keystore " + app.KeyStore(certtest.PEM)
@@ -81,8 +85,10 @@ func TestTLS(t *testing.T) {
 		{"flag over file", "", file + " -tls-keystore " + ca.Issue("other").KeyStore(certtest.JKS), exitOK, "x509: CN=other", ""},
 		{"turned off", env, "-tls=false -server " + plain, exitOK, "", ""},
 		{"system's authorities", "", "-tls", exitFailed, "", "TLS handshake"},
-		{"other host", "", pem + " -server localhost:" + port, exitFailed, "", "TLS handshake"},
-		{"host not verified", "-Dzookeeper.ssl.hostnameVerification=false", pem + " -server localhost:" + port, exitOK, id, ""},
+		{"another name of this host", "", pem + " -server localhost:" + port, exitOK, id, ""},
+		{"other host", "", pem + " -server localhost:" + otherPort, exitFailed, "", "TLS handshake"},
+		{"host not verified", "-Dzookeeper.ssl.hostnameVerification=false", pem + " -server localhost:" + otherPort,
+			exitOK, id, ""},
 		{"plain port", "", pem + " -server " + plain, exitFailed, "", "no TLS on this port"},
 		{"no TLS", "", "", exitFailed, "", "TLS"},
 		{"wrong password", "", pkcs12 + privateFile(t, "hunter3"), exitUsage, "", "password"},

@@ -60,10 +60,16 @@ func (s *Server) ClientAddr(useTLS bool) string {
 	return addr
 }
 
+// ListensOn reports whether addr, an IP:PORT on this host, leads to s.
+func (s *Server) ListensOn(addr string) bool {
+	_, port, _ := net.SplitHostPort(addr)
+	matches := []string{addr, ":" + port}
+	return slices.Contains(matches, s.Addr) || slices.Contains(matches, s.SecureAddr)
+}
+
 // ListensOnDefaultAddr reports whether localhost:2181 leads to s.
 func (s *Server) ListensOnDefaultAddr() bool {
-	defaults := []string{":2181", "127.0.0.1:2181", "[::1]:2181"}
-	return slices.Contains(defaults, s.Addr) || slices.Contains(defaults, s.SecureAddr)
+	return s.ListensOn("127.0.0.1:2181") || s.ListensOn("[::1]:2181")
 }
 
 // Getenv is os.Getenv, plus the option files of the package's unit.
@@ -80,7 +86,8 @@ func (s *Server) String() string {
 
 // Find returns the only running server. Otherwise its error lists what it has found.
 // Outside tests, etc is /etc and program is the path of the executable.
-func Find(etc, program string) (*Server, error) {
+// It ignores the running servers for which wanted returns false.
+func Find(etc, program string, wanted func(*Server) bool) (*Server, error) {
 	var running []*Server
 	var candidates, stopped []string
 	for _, s := range installations(etc, program) {
@@ -92,7 +99,7 @@ func Find(etc, program string) (*Server, error) {
 				fmt.Sprintf("%s: %v; run the command as root or the server's user", s.Source, err))
 		case err != nil:
 			stopped = append(stopped, fmt.Sprintf("%s: %v", s.Source, err))
-		case !slices.ContainsFunc(running, sameData):
+		case wanted(s) && !slices.ContainsFunc(running, sameData):
 			running = append(running, s)
 			candidates = append(candidates, s.String())
 		}

@@ -5,10 +5,12 @@ package target
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,36 +18,79 @@ import (
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 )
 
-// Admin returns a client for the admin servers in --admin.
-func (r *Resolver) Admin(servers []string) control.Admin {
-	header := "ip"
-	for _, a := range r.Auth { // the admin server takes one, so the last wins
-		header = strings.TrimSpace(a.Scheme + " " + a.Data)
+// Admin returns a client for the admin servers in --admin, with the caller's identity.
+func (r *Resolver) Admin(ctx context.Context, servers []string) control.Admin {
+	c := control.Admin{Servers: servers, TLS: r.TLS()}
+	if r.Given("admin") {
+		c = AdminClient(ctx, &r.Settings, servers)
 	}
-	return control.Admin{Servers: servers, Authorization: header, TLS: r.TLS(), AsOwner: true}
+	c.AsOwner, c.Authorization = true, "ip"
+	for _, a := range r.Auth { // the admin server takes one, so the last wins
+		c.Authorization = strings.TrimSpace(a.Scheme + " " + a.Data)
+	}
+	if r.adminAuth != nil && r.Given("auth") {
+		c.Authorization = strings.TrimSpace(strings.Replace(*r.adminAuth, ":", " ", 1))
+	}
+	return c
 }
 
-// FindAdmin chooses the server for a command without --admin. After an error, c still has the default.
-func (r *Resolver) FindAdmin(ctx context.Context, c *control.Admin) error {
-	if _, err := c.DataDir(ctx); err == nil || errors.Is(err, control.ErrNotPaddock) {
-		return nil
+// AdminClient returns a client without an identity. If a HOST:PORT in servers is the local admin server on loopback,
+// it gets that server's scheme, which is independent of the client port's TLS.
+func AdminClient(ctx context.Context, settings *dial.Settings, servers []string) control.Admin {
+	c := control.Admin{Servers: slices.Clone(servers), TLS: settings.TLS()}
+	for i, addr := range servers {
+		host, port, _ := net.SplitHostPort(addr)
+		if c.TLS == nil || !dial.IsLoopback(host) {
+			continue
+		}
+		s, err := findLocalServer()
+		if err != nil {
+			break
+		}
+		if u, err := adminURLOf(ctx, c, s); err == nil && u.Port() == port {
+			c.Servers[i] = preferHTTPS(ctx, c, url.URL{Scheme: u.Scheme, Host: addr})
+		}
 	}
-	if u, err := c.Locate(ctx, r.Words(ProbeTime), defaultAddr); err == nil {
-		c.Servers = []string{u.String()}
-		return nil
+	return c
+}
+
+// FindAdmin chooses the server for a command without --admin. If it finds none, but the command may still try
+// the default in c, it returns the reason as hint.
+func (r *Resolver) FindAdmin(ctx context.Context, c *control.Admin) (hint, err error) {
+	c.TLS = dial.LocalTLS(c.TLS, localConfig())
+	servers, clientAddrs := r.variable("server"), []string{defaultAddr}
+	if servers != "" { // the default ports may belong to a server that is not listed
+		clientAddrs = ownAddrs(ctx, servers)
+	} else if _, err := c.DataDir(ctx); err == nil || errors.Is(err, control.ErrNotPaddock) {
+		return nil, nil
 	}
-	s, err := r.useLocalServer(ctx, "--admin")
-	if err != nil {
-		return err
+	for _, addr := range clientAddrs {
+		if u, err := c.Locate(ctx, words.Client{TLS: c.TLS, Timeout: ProbeTime}, addr); err == nil {
+			c.Servers = []string{preferHTTPS(ctx, *c, *u)}
+			return nil, nil
+		}
 	}
+	s, err := r.useLocalServer(ctx, servers, "--admin")
+	if err == nil {
+		err = useAdminOf(ctx, c, s)
+	}
+	if servers != "" || errors.Is(err, local.ErrSeveral) {
+		return nil, err
+	}
+	return err, nil
+}
+
+// useAdminOf points c at the admin server of s. After an error, c is unchanged.
+func useAdminOf(ctx context.Context, c *control.Admin, s *local.Server) error {
 	u, err := adminURLOf(ctx, *c, s)
 	if err != nil {
 		return err
 	}
 	found := *c
-	found.Servers = []string{u.String()}
+	found.Servers = []string{preferHTTPS(ctx, *c, *u)}
 	dir, err := found.DataDir(ctx)
 	if err != nil {
 		return fmt.Errorf("%s: %w", u.Host, err)
@@ -55,6 +100,18 @@ func (r *Resolver) FindAdmin(ctx context.Context, c *control.Admin) error {
 	}
 	*c = found
 	return nil
+}
+
+// preferHTTPS returns the URL that the local server reports or is configured with. A caller that uses TLS keeps HTTP
+// only if the port really has no TLS: it may serve both, or zoo.cfg may have changed since the start.
+func preferHTTPS(ctx context.Context, c control.Admin, u url.URL) string {
+	if c.TLS != nil && u.Scheme == "http" {
+		c.Servers = []string{"https://" + u.Host + u.Path}
+		if _, err := c.DataDir(ctx); !errors.As(err, new(tls.RecordHeaderError)) {
+			u.Scheme = "https"
+		}
+	}
+	return u.String()
 }
 
 // adminURLOf asks the server, which takes another port if its own is in use. Without a plain client port,
@@ -70,7 +127,7 @@ func adminURLOf(ctx context.Context, c control.Admin, s *local.Server) (*url.URL
 		missing = append(missing, errors.New("the server has admin.enableServer=false: set it to true, and restart the server"))
 	}
 	if set.ForceHTTPS && c.TLS == nil {
-		missing = append(missing, errors.New("the server has admin.forceHttps=true: give --tls-truststore and --tls-keystore"))
+		missing = append(missing, errors.New("the server has admin.forceHttps=true: "+tlsAdvice))
 	}
 	host := cmp.Or(strings.Trim(set.Host, "[]"), "127.0.0.1")
 	if net.ParseIP(host).IsUnspecified() {

@@ -3,6 +3,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,15 +13,42 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/znodes/dial"
+	"paddock/zk"
 )
 
-// Console chooses the server of a console without --server and --from, and returns the source of its History, or "".
-func (r *Resolver) Console(ctx context.Context, login *dial.Login, hasAdmin bool) (from string, err error) {
-	from, err = r.attachLocalServer(ctx, login, hasAdmin)
+// Console chooses the server of a console without --server. from is the value of --from, and the result replaces it.
+func (r *Resolver) Console(ctx context.Context, login *dial.Login, from string, hasAdmin bool) (string, error) {
+	if servers := r.variable("server"); servers != "" {
+		return r.attachListedServer(ctx, login, from, servers)
+	}
+	if from != "" {
+		return from, nil
+	}
+	from, err := r.attachLocalServer(ctx, login, hasAdmin)
 	if from == config.DefaultDataDir(os.Getenv) {
 		r.announceDefaultDir(from)
 	}
 	return from, err
+}
+
+func (r *Resolver) attachListedServer(ctx context.Context, login *dial.Login, from, servers string) (string, error) {
+	_, chroot, err := zk.ParseServers(servers)
+	if err != nil {
+		return "", err
+	}
+	s, err := r.useLocalServer(ctx, servers, "--server")
+	switch {
+	case err != nil && from != "": // History could write these files to another cluster
+		return "", err
+	case err != nil:
+		login.Servers = servers
+		return "", nil
+	case s.ClientAddr(login.TLS() != nil) == "":
+		return "", errors.New(needsTLS)
+	}
+	login.Servers = s.ClientAddr(login.TLS() != nil) + chroot
+	login.ExpectLocalServer(s.Config)
+	return cmp.Or(from, s.Source), nil
 }
 
 // attachLocalServer returns the files, and changes the address of login if nothing listens at the default.

@@ -13,22 +13,21 @@ import (
 )
 
 // Doctor points opt at the local server, for a command line that names no server. opt must have the result of Addrs.
+// It adds no file to a default address that works: the checks of the files load a second tree, and may change
+// the exit status that a script relies on.
 func (r *Resolver) Doctor(ctx context.Context, opt *doctor.Options) error {
 	opt.TLS = dial.LocalTLS(opt.TLS, localConfig())
-	return r.targetLocalServer(ctx, opt)
-}
-
-// targetLocalServer replaces the default address in opt if nothing listens there. It adds no file to an address
-// that works: the checks of the files load a second tree, and may change the exit status that a script relies on.
-func (r *Resolver) targetLocalServer(ctx context.Context, opt *doctor.Options) error {
-	if !isClosed(ctx, opt.Addrs[0]) {
+	servers := r.variable("server")
+	if servers == "" && !isClosed(ctx, defaultAddr) {
 		if s, err := findLocalServer(); err == nil && s.Config != nil {
-			fmt.Fprintf(r.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor %s\n", s.Source)
+			fmt.Fprintln(r.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor",
+				s.Source)
 		}
 		return nil
 	}
-	s, err := r.useLocalServer(ctx, "its zoo.cfg or HOST:PORT")
+	s, err := r.useLocalServer(ctx, servers, "its zoo.cfg or HOST:PORT")
 	switch {
+	case err != nil && servers != "": // opt has the variable's addresses
 	case errors.Is(err, local.ErrSeveral):
 		return err
 	case err != nil: // the report says that the default is down

@@ -31,7 +31,7 @@ func (r *Resolver) LocalFiles(ctx context.Context) (*past.Files, *local.Server, 
 		}
 		return files, nil, nil
 	}
-	s, err := r.useLocalServer(ctx, "--from")
+	s, err := r.useLocalServer(ctx, "", "--from")
 	if err != nil {
 		return nil, nil, explainLookup(defaultErr, err, r.fromAdvice())
 	}
@@ -108,7 +108,7 @@ func (r *Resolver) BackupAddr(files *past.Files, server string) (string, error) 
 	case secure != nil:
 		addr = cmp.Or(server, note.SecureAddr, note.Addr)
 	case addr == "" && note.SecureAddr != "":
-		return "", errors.New("it has only a TLS port: give --tls-truststore and --tls-keystore")
+		return "", errors.New("it has only a TLS port: " + tlsAdvice)
 	}
 	if addr == "" {
 		return "", backup.ErrNoAddress

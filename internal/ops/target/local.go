@@ -23,9 +23,14 @@ const defaultAddr = "127.0.0.1:2181"
 // EtcDir is where the package keeps its configuration. Only tests change it.
 var EtcDir = "/etc"
 
-const needsTLS = "the server has only a TLS port: give --tls-truststore and --tls-keystore"
+const (
+	tlsAdvice = "give --tls-truststore, and --tls-keystore if it requires a client certificate"
+	needsTLS  = "the server has only a TLS port: " + tlsAdvice
+)
 
-func findLocalServer() (*local.Server, error) { return local.Find(EtcDir, programPath()) }
+func findLocalServer() (*local.Server, error) {
+	return local.Find(EtcDir, programPath(), func(*local.Server) bool { return true })
+}
 
 // localConfig returns the configuration of the local server, or nil.
 func localConfig() *config.Config {
@@ -43,9 +48,12 @@ func programPath() string {
 }
 
 // useLocalServer finds the local server and announces it. Its error asks for the given flags.
-func (r *Resolver) useLocalServer(ctx context.Context, flags string) (*local.Server, error) {
+// servers is the value of PADDOCK_SERVER, or "".
+func (r *Resolver) useLocalServer(ctx context.Context, servers, flags string) (*local.Server, error) {
 	s, err := findLocalServer()
 	switch {
+	case servers != "":
+		s, err = listedServer(ctx, servers)
 	case err != nil || s.ListensOnDefaultAddr():
 	case !isClosed(ctx, dial.DefaultServer):
 		err = fmt.Errorf("%w:\n  %s\n  another one at %s", local.ErrSeveral, s, dial.DefaultServer)

@@ -19,17 +19,14 @@ import (
 // ProbeTime bounds each request that only identifies a server.
 const ProbeTime = 3 * time.Second
 
-func provenanceWords(settings *dial.Settings) words.Client {
-	return words.Client{TLS: settings.ServerTLS(), Timeout: ProbeTime}
-}
-
 // checkDefaultSource refuses the default of --from if a server runs at addr on other files.
 func checkDefaultSource(ctx context.Context, files *past.Files, addr string, settings *dial.Settings) error {
-	_, err := provenanceWords(settings).Srvr(ctx, addr)
+	ask := words.Client{TLS: settings.ServerTLS(), Timeout: ProbeTime}
+	_, err := ask.Srvr(ctx, addr)
 	if err != nil && !errors.Is(err, words.ErrNotServing) && !errors.Is(err, words.ErrNotAllowed) && !errors.Is(err, words.ErrNotServer) {
 		return ctx.Err() // no server runs there
 	}
-	found := provenance.RelateAt(ctx, files, addr, provenanceWords(settings))
+	found := provenance.RelateAt(ctx, files, addr, ask)
 	if found.For(evidence.ReadDefault) == evidence.Refuse {
 		return errNotDefault(files, addr)
 	}

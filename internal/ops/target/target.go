@@ -2,9 +2,26 @@
 
 // Package target decides which server a command uses: its client address, admin URL and data files,
 // and the TLS settings and login for it. Commands build no clients of their own.
+//
+// A server or source on the command line always wins. Without one, a command uses:
+//
+//	command               PADDOCK_SERVER unset        lists a local server  lists none    method
+//	cli                   port 2181                   the variable          the variable  LoadShell
+//	status, top, handover port 2181                   the variable          the variable  Addrs
+//	doctor                port 2181, else local       that server           the variable  Doctor
+//	console               port 2181, else local       that server           the variable  Console
+//	admin                 port 8080, 2181, else local that server           an error      FindAdmin
+//	undo, restore --path  the defaults, else local    that server           an error      OpenForWrite
+//	history, diff, get    the defaults, else local    as if unset           as if unset   LocalFiles
+//	backup                the defaults, else local    as if unset           as if unset   BackupFiles
+//
+// The defaults are port 2181 and the data directory of a plain "paddock server", unless they belong to different
+// servers. "Local" is the only running server that package local finds; several candidates are an error.
+// A console for other people, server, container and Apache's scripts read no variables.
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -27,33 +44,59 @@ type Resolver struct {
 	Args   []string                                 // the command line, for examples in errors
 	Open   func(source string) (*past.Files, error) // opens a value of --from
 
-	kind Kind
+	Given func(flag string) bool // whether a flag is on the command line
+	Kind  Kind
+
+	flags     *flag.FlagSet
+	adminAuth *string  // --auth of an Operator, which need not have a colon
+	variables []string // the names of those in use
 }
 
-// A Kind says which connection flags a command uses.
+// A Kind says which connection flags and variables a command uses.
 type Kind int
 
 const (
-	Anonymous Kind = iota // only the TLS flags
-	Session               // also --server, --timeout and all login flags
+	Script    Kind = iota // the TLS flags, and no variables
+	Anonymous             // the TLS flags and their variables
+	Operator              // also --auth and --auth-file, for an admin server
+	Session               // also --server, --timeout and SASL
 )
 
 // Define adds the connection flags to fs.
 func (r *Resolver) Define(fs *flag.FlagSet, kind Kind) {
-	r.kind = kind
+	r.Kind, r.flags = kind, fs
 	if kind == Session {
 		r.Login.Define(fs)
-		return
+	} else {
+		r.Settings.Define(fs)
 	}
-	r.Settings.Define(fs)
+	if kind == Operator {
+		r.adminAuth = fs.String("auth", "ip:", "the identity as `SCHEME:DATA`: digest:USER:PASSWORD, x509: or ip:")
+		r.DefineAuthFile(fs)
+	}
+	if kind != Script {
+		fs.VisitAll(func(f *flag.Flag) { f.Usage += VariableHelp(f.Name) })
+	}
 }
 
-// Load reads the files that the flags name. The caller must call Close.
+// Load reads the variables, and the files that they and the flags name. The caller must call Close.
 func (r *Resolver) Load() error {
-	if r.kind == Session {
+	if err := r.ReadVariables(); err != nil {
+		return err
+	}
+	if r.Kind == Session {
 		return r.Login.Load(r.Stderr)
 	}
-	return r.Settings.Load(r.Stderr)
+	if err := r.Settings.Load(r.Stderr); err != nil {
+		return err
+	}
+	return r.LoadAuthFile()
+}
+
+// LoadShell is Load for the shell, which never searches for a server: while its own is down, it would write to another.
+func (r *Resolver) LoadShell() error {
+	r.Servers = cmp.Or(r.variable("server"), r.Servers)
+	return r.Load()
 }
 
 // Words returns a client for four-letter words.
@@ -61,10 +104,10 @@ func (r *Resolver) Words(timeout time.Duration) words.Client {
 	return words.Client{TLS: r.ServerTLS(), Timeout: timeout}
 }
 
-// Addrs returns the addresses in a command's arguments, which may be connect strings.
+// Addrs returns the addresses in a command's arguments, which may be connect strings, or else the default.
 func (r *Resolver) Addrs(ctx context.Context, args []string) ([]string, error) {
 	if len(args) == 0 {
-		return []string{defaultAddr}, nil
+		args = []string{cmp.Or(r.variable("server"), defaultAddr)}
 	}
 	var all []string
 	for _, arg := range args {

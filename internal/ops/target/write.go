@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
-	"paddock/internal/config"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/znodes/dial"
@@ -29,8 +27,41 @@ func (r *Resolver) CheckWriteFlags(hasFrom, hasServer bool) error {
 	return fmt.Errorf("%s, for example:\n  %s", advice, exampleCommand(r.Args, missing...))
 }
 
-// OpenForWrite opens the files and a session, and checks that they belong together.
+const writeFlags = "--from (its zoo.cfg) and --server (its address)"
+
+// OpenForWrite opens the files to read path from, and a session to write it to. named means that --from is given.
+// PADDOCK_SERVER only selects a local server: as an address, it would send one cluster's files to another.
 func (r *Resolver) OpenForWrite(ctx context.Context, from string, named bool, path string) (*past.Files, *zk.Client, error) {
+	if named {
+		return r.open(ctx, from, true, path)
+	}
+	servers := r.variable("server")
+	if _, chroot, _ := zk.ParseServers(servers); chroot != "" {
+		return nil, nil, errors.New("this command cannot use the chroot of PADDOCK_SERVER: pass " + writeFlags)
+	}
+	var defaultErr error
+	if servers == "" {
+		files, c, err := r.open(ctx, from, false, path)
+		if err == nil {
+			r.announceDefaultDir(from)
+		}
+		if err == nil || ctx.Err() != nil {
+			return files, c, err
+		}
+		defaultErr = err
+	}
+	s, err := r.useLocalServer(ctx, servers, writeFlags)
+	if err != nil {
+		return nil, nil, explainLookup(defaultErr, err, r.fromAndServerAdvice(dial.DefaultServer))
+	}
+	if err := logInToLocalServer(&r.Login, s); err != nil {
+		return nil, nil, err
+	}
+	return r.open(ctx, s.Source, false, path)
+}
+
+// open opens the files and a session, and checks that they belong together.
+func (r *Resolver) open(ctx context.Context, from string, named bool, path string) (*past.Files, *zk.Client, error) {
 	files, err := r.Open(from)
 	if err != nil {
 		return nil, nil, err
@@ -46,22 +77,7 @@ func (r *Resolver) OpenForWrite(ctx context.Context, from string, named bool, pa
 		c.Close()
 		return nil, nil, err
 	}
-	if !named && from == config.DefaultDataDir(os.Getenv) {
-		r.announceDefaultDir(from)
-	}
 	return files, c, nil
-}
-
-// OpenLocalForWrite is OpenForWrite for the local server, after the defaults have failed with defaultErr.
-func (r *Resolver) OpenLocalForWrite(ctx context.Context, path string, defaultErr error) (*past.Files, *zk.Client, error) {
-	s, err := r.useLocalServer(ctx, "--from (its zoo.cfg) and --server (its address)")
-	if err != nil {
-		return nil, nil, explainLookup(defaultErr, err, r.fromAndServerAdvice(dial.DefaultServer))
-	}
-	if err := logInToLocalServer(&r.Login, s); err != nil {
-		return nil, nil, err
-	}
-	return r.OpenForWrite(ctx, s.Source, false, path)
 }
 
 // logInToLocalServer points a loaded login at s. Its error names everything that the login lacks.
@@ -76,7 +92,8 @@ func logInToLocalServer(login *dial.Login, s *local.Server) error {
 	case cfg.SessionRequireClientSASLAuth:
 		missing = append(missing, errors.New("the server has sessionRequireClientSASLAuth=true: log in with --sasl-user, --jaas or --kerberos"))
 	case cfg.EnforceAuth.Enabled && !slices.Contains(cfg.EnforceAuth.Schemes, "ip"):
-		missing = append(missing, errors.New("the server has enforce.auth.enabled=true: log in with --auth, --sasl-user, --jaas or --kerberos"))
+		missing = append(missing, errors.New("the server has enforce.auth.enabled=true: "+
+			"log in with --auth-file, --sasl-user, --jaas or --kerberos"))
 	}
 	return errors.Join(missing...)
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package kdctest runs MIT's KDC on loopback for a test. Such a test has Kerberos as the first word
-// of its name, and runs only with PADDOCK_KERBEROS=1, as in the stage kerberos of .ci/run.
+// of its name, and runs only with PADDOCK_TEST_KDC=1, as in the stage kerberos of .ci/run.
 package kdctest
 
 import (
@@ -61,6 +61,14 @@ default = FILE:%[3]s/kdc.log
 `
 )
 
+// Require skips the test unless it may start a KDC.
+func Require(t testing.TB) {
+	t.Helper()
+	if os.Getenv("PADDOCK_TEST_KDC") == "" {
+		t.Skip("needs a KDC: set PADDOCK_TEST_KDC=1, or run .ci/run kerberos")
+	}
+}
+
 // Start starts a KDC for the realm PADDOCK.TEST, or skips the test.
 func Start(t testing.TB) *KDC {
 	t.Helper()
@@ -81,9 +89,7 @@ func StartWeak(t testing.TB, kind string) *KDC {
 
 func start(t testing.TB, realm, kinds, defaults string) *KDC {
 	t.Helper()
-	if os.Getenv("PADDOCK_KERBEROS") == "" {
-		t.Skip("needs a KDC: set PADDOCK_KERBEROS=1, or run .ci/run kerberos")
-	}
+	Require(t)
 	k := &KDC{Realm: realm, Addr: fmt.Sprintf("127.0.0.1:%d", testport.Free(t)), t: t, dir: t.TempDir(), known: map[string]bool{}}
 	k.Conf = filepath.Join(k.dir, "krb5.conf")
 	for name, format := range map[string]string{"krb5.conf": clientConf, "kdc.conf": serverConf} {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paddock/internal/test/certtest"
+	"paddock/internal/test/testutil"
 )
 
 const (
@@ -36,6 +37,7 @@ var programs = os.Getenv("PADDOCK_LAB")
 
 // TestMain runs the tests again in new namespaces.
 func TestMain(m *testing.M) {
+	testutil.UnsetConnectionVariables()
 	const inside = "PADDOCK_LAB_INSIDE"
 	wanted := programs != "" || nodeFiles != ""
 	if !wanted || os.Getenv(inside) != "" {

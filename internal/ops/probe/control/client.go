@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"paddock/internal/data/lineage"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/proto"
 )
 
@@ -56,11 +57,11 @@ func (a Admin) URLs() (urls []*url.URL, err error) {
 			s = scheme + "://" + s
 		}
 		u, err := url.Parse(s)
-		if err == nil && u.Scheme == "http" && a.TLS != nil {
-			return nil, fmt.Errorf("%q is neither HOST:PORT nor an https URL, but flags or CLIENT_JVMFLAGS enable TLS: "+
+		if err == nil && u.Scheme == "http" && a.TLS != nil && !dial.IsLoopback(u.Hostname()) {
+			return nil, fmt.Errorf("%q is neither HOST:PORT nor an https URL, but flags or the environment enable TLS: "+
 				"if the admin server has no TLS, pass --tls=false", s)
 		}
-		if err != nil || u.Host == "" || u.Scheme != scheme && u.Scheme != "https" {
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 			return nil, fmt.Errorf("%q is neither HOST:PORT nor an %s URL", s, scheme)
 		}
 		u.Path = cmp.Or(strings.TrimSuffix(u.Path, "/"), "/commands")
@@ -205,6 +206,8 @@ func (a Admin) do(req *http.Request, command string, answer any) error {
 	case foreign && res.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%s: either this is not an admin server, "+
 			"or admin.allowedHosts does not include this hostname", res.Status)
+	case foreign && res.StatusCode == http.StatusBadRequest && req.URL.Scheme == "http":
+		return fmt.Errorf("%s: if the server has admin.forceHttps=true, use HTTPS, with --tls-truststore", res.Status)
 	case foreign:
 		return fmt.Errorf("%s, but not from an admin server; if admin.commandURL is set, give the full URL", res.Status)
 	case strings.HasPrefix(head.Error, "Unknown command"):

@@ -8,9 +8,14 @@ import (
 	"testing"
 )
 
-func TestPlainURLIsRefusedWithTLS(t *testing.T) {
-	a := Admin{Servers: []string{"http://127.0.0.1:8080/commands"}, TLS: func(string) *tls.Config { return nil }}
-	if _, err := a.URLs(); err == nil || !strings.Contains(err.Error(), "--tls=false") {
-		t.Errorf("got %v", err)
+func TestPlainURLWithTLSNeedsLoopback(t *testing.T) {
+	for host, accepted := range map[string]bool{
+		"127.0.0.1": true, "localhost": true, "[::1]": true, "192.0.2.1": false, "localhost.test": false,
+	} {
+		a := Admin{Servers: []string{"http://" + host + ":8080"}, TLS: func(string) *tls.Config { return nil }}
+		_, err := a.URLs()
+		if (err == nil) != accepted || err != nil && !strings.Contains(err.Error(), "--tls=false") {
+			t.Errorf("%s: got %v", host, err)
+		}
 	}
 }

@@ -7,9 +7,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"syscall"
+
+	"paddock/internal/ops/znodes/dial"
 )
 
 // Failures collects the errors of several admin servers, and says where the command would work. By
@@ -23,7 +24,7 @@ type Failures struct {
 // Add adds the error of the server at u.
 func (f *Failures) Add(u *url.URL, err error) {
 	f.errs = errors.Join(f.errs, fmt.Errorf("%s: %w", u.Host, err))
-	local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
+	local := dial.IsLoopback(u.Hostname())
 	if errors.Is(err, syscall.ECONNREFUSED) && !local {
 		f.loopback = "an admin server listens only on loopback, unless admin.serverAddress says otherwise: " +
 			"run the command on the server's own host, with --admin localhost:" + u.Port()

@@ -93,9 +93,9 @@ func (a Admin) Advice(err error) string {
 		return fmt.Sprintf("root and the server's user need disk space for one empty file to authenticate (%v): "+
 			"free up disk space and repeat the command, or use --auth", r.Unproved)
 	case Unauthorized(err) && strings.HasPrefix(a.Authorization, "digest "):
-		return "wrong password, or the user is not in admin.operators: correct --auth, or " + asOwner
+		return "wrong password, or the user is not in admin.operators: correct the login, or " + asOwner
 	case Unauthorized(err):
-		return asOwner + "; or pass --auth digest:USER:PASSWORD for a user in admin.operators"
+		return asOwner + "; or pass --auth-file with digest:USER:PASSWORD for a user in admin.operators"
 	case r.Status == http.StatusServiceUnavailable && r.Unproved != nil:
 		return "if the container image disables this command by default and you have not disabled it " +
 			"yourself, " + asOwner
@@ -111,7 +111,7 @@ func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.UR
 	}
 	said := words.Pairs(text, "\n", ": ")
 	u, err := url.Parse(said["Admin"])
-	if err != nil || !isOwnAddress(u.Hostname()) {
+	if err != nil || !IsOwnAddress(u.Hostname()) {
 		return nil, fmt.Errorf("%s has no admin server on this host", addr)
 	}
 	place, err := a.proofPlace(ctx, u)
@@ -124,7 +124,8 @@ func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.UR
 	return u, nil
 }
 
-func isOwnAddress(host string) bool {
+// IsOwnAddress reports whether host is an IP address of this machine.
+func IsOwnAddress(host string) bool {
 	ip := net.ParseIP(host)
 	if ip.IsLoopback() {
 		return true

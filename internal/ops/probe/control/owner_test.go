@@ -31,8 +31,8 @@ func TestAdviceNamesAFullDisk(t *testing.T) {
 func TestAdviceDependsOnTheLogin(t *testing.T) {
 	const asRoot = "run the command as root or as the server's user, on the server's host or in its container"
 	for login, want := range map[string]string{
-		"ip":                asRoot + "; or pass --auth digest:USER:PASSWORD for a user in admin.operators",
-		"digest ops:secret": "wrong password, or the user is not in admin.operators: correct --auth, or " + asRoot,
+		"ip":                asRoot + "; or pass --auth-file with digest:USER:PASSWORD for a user in admin.operators",
+		"digest ops:secret": "wrong password, or the user is not in admin.operators: correct the login, or " + asRoot,
 	} {
 		if got := (Admin{Authorization: login}).Advice(&Refusal{Status: 403}); got != want {
 			t.Errorf("%s: got %q, want %q", login, got, want)

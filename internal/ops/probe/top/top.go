@@ -17,6 +17,7 @@ import (
 	"paddock/internal/observe/usage"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 )
 
 // A Frame is one report on all servers.
@@ -56,7 +57,7 @@ func New(c words.Client, addrs []string) (p Poller) {
 // A program that acts for other people must not call it.
 func (p Poller) AsOwner() {
 	for _, s := range p {
-		s.owner = &control.Admin{AsOwner: true, TLS: s.client.TLS, Dial: s.client.Dial}
+		s.owner = &control.Admin{AsOwner: true, TLS: dial.LocalTLS(s.client.TLS, nil), Dial: s.client.Dial}
 	}
 }
 

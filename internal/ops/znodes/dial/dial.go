@@ -38,6 +38,9 @@ type Login struct {
 	MaxBuffer int  // the servers' jute.maxbuffer, if known; it raises the limit of CheckSize
 	Wait      bool // keep trying to connect until Timeout, instead of failing fast
 	Hooks     zk.Hooks
+
+	authFile string
+	fromFile int // how many credentials at the start of Auth come from authFile
 }
 
 // A Credential is what a session adds with addauth.
@@ -74,14 +77,8 @@ func (l *Login) Define(fs *flag.FlagSet) {
 	l.Timeout = zk.DefaultSessionTimeout
 	fs.StringVar(&l.Servers, "server", DefaultServer, "the servers to try, as `HOST:PORT,...`")
 	fs.Var((*Timeout)(&l.Timeout), "timeout", "session timeout: a `TIME` such as 10s, or milliseconds")
-	fs.Func("auth", "a credential as `SCHEME:DATA`, such as digest:user:password; may be repeated", func(v string) error {
-		scheme, data, ok := strings.Cut(v, ":")
-		if !ok || scheme == "" {
-			return errors.New("must be scheme:data")
-		}
-		l.Auth = append(l.Auth, Credential{scheme, data})
-		return nil
-	})
+	fs.Func("auth", "a credential as `SCHEME:DATA`, visible to other users; may be repeated", l.addAuth)
+	l.DefineAuthFile(fs)
 }
 
 func (l *Login) Load(stderr io.Writer) error {
@@ -93,6 +90,9 @@ func (l *Login) Load(stderr io.Writer) error {
 	}
 	l.reload = true // a session can outlast a certificate
 	if err := l.Settings.Load(stderr); err != nil {
+		return err
+	}
+	if err := l.LoadAuthFile(); err != nil {
 		return err
 	}
 	return l.chooseMechanism()
@@ -132,9 +132,12 @@ func (l *Login) Dial(ctx context.Context, more ...Credential) (*zk.Client, error
 		}
 		return nil, err
 	}
-	for _, a := range slices.Concat(l.Auth, more) {
+	for i, a := range slices.Concat(l.Auth, more) {
 		if err := c.AddAuth(ctx, a.Scheme, []byte(a.Data)); err != nil {
 			c.Close()
+			if i < l.fromFile { // the scheme may be the start of a bare password
+				return nil, fmt.Errorf("-auth-file %s: %w", l.authFile, err)
+			}
 			return nil, fmt.Errorf("-auth %s: %w", a.Scheme, err)
 		}
 	}

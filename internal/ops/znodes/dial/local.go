@@ -22,7 +22,7 @@ const lookupTime = 2 * time.Second
 // ExpectLocalServer declares that the tool has chosen the server's address itself. See LocalTLS. cfg may be nil.
 func (s *Settings) ExpectLocalServer(cfg *config.Config) { s.local, s.localConfig = true, cfg }
 
-// ServerTLS is like TLS, for connections to client ports. It differs only after ExpectLocalServer.
+// ServerTLS is like TLS. After ExpectLocalServer, it applies LocalTLS to every address of this machine.
 func (s *Settings) ServerTLS() func(host string) *tls.Config {
 	if s.local {
 		return LocalTLS(s.TLS(), s.localConfig)
@@ -32,7 +32,7 @@ func (s *Settings) ServerTLS() func(host string) *tls.Config {
 
 // LocalTLS wraps secure for an address that the tool has chosen, such as 127.0.0.1, which certificates rarely list.
 // If that address is on this machine, the certificate may instead be valid for another name of this machine.
-// cfg is the server's configuration, or nil. Do not use it for an address that the user has given.
+// cfg is the server's configuration, or nil. Among addresses that the user has given, use it only for loopback.
 func LocalTLS(secure func(host string) *tls.Config, cfg *config.Config) func(host string) *tls.Config {
 	if secure == nil {
 		return nil
@@ -52,6 +52,11 @@ func LocalTLS(secure func(host string) *tls.Config, cfg *config.Config) func(hos
 		}
 	}
 	return func(host string) *tls.Config { return m.config(secure, host) }
+}
+
+// IsLoopback reports whether host is localhost or a loopback address. It does not trust DNS.
+func IsLoopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 // A machine is the one that the tool runs on. It is immutable.

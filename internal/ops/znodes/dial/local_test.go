@@ -44,7 +44,7 @@ func TestNamesOfTheLocalServer(t *testing.T) {
 			"box.other.test": "192.0.2.2"}.lookup}
 	accepts := func(host string, cert *certtest.Cert) bool {
 		state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert.Leaf}}
-		return m.config(s.TLS(), host).VerifyConnection(state) == nil
+		return m.config(s.source.Client, host).VerifyConnection(state) == nil
 	}
 	for name, want := range map[string]bool{
 		"localhost": true, "box": true, "zk1.nat.test": true, "here.test": true, "192.0.2.1": true,
@@ -60,6 +60,21 @@ func TestNamesOfTheLocalServer(t *testing.T) {
 	}
 	if accepts("192.0.2.2", ca.Issue("server", certtest.Hosts("here.test"))) {
 		t.Error("another machine may use this machine's name")
+	}
+	for _, tt := range []struct {
+		typed, certified string
+		want             bool
+	}{
+		{"localhost", "127.0.0.9", true},
+		{"::1", "localhost", true},
+		{"127.0.0.1", "198.51.100.7", false},
+		{"198.51.100.7", "localhost", false},
+	} {
+		leaf := ca.Issue("198.51.100.8", certtest.Hosts(tt.certified)).Leaf
+		err := s.TLS()(tt.typed).VerifyConnection(tls.ConnectionState{PeerCertificates: []*x509.Certificate{leaf}})
+		if (err == nil) != tt.want {
+			t.Errorf("%s with a certificate for %s: %v", tt.typed, tt.certified, err)
+		}
 	}
 	if accepts("127.0.0.1", certtest.NewCA(t).Issue("server", certtest.Hosts("here.test"))) {
 		t.Error("an untrusted certificate is accepted")

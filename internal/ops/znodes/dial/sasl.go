@@ -8,7 +8,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"iter"
 	"net"
+	"os"
+	"slices"
 	"strings"
 
 	"paddock/internal/security/jaas"
@@ -142,13 +145,42 @@ func (l *Login) useKerberos(entry jaas.Entry) error {
 		return err
 	}
 	l.mechanism = func(ctx context.Context, server string) (zk.Exchange, error) {
-		host, _, err := net.SplitHostPort(server)
-		if canonical {
-			host = kerberos.CanonicalHost(ctx, net.DefaultResolver, host)
+		host, _, _ := net.SplitHostPort(server) // the client has connected to it
+		var err error
+		for name := range l.kerberosHosts(ctx, host, canonical) {
+			client := l.tickets.Client(ctx, l.service(name))
+			_, noTicket := client.Start() // the ticket is cached for the real exchange
+			if noTicket == nil {
+				return client, nil
+			}
+			err = cmp.Or(err, noTicket)
 		}
-		return l.tickets.Client(ctx, l.service(host)), err
+		return nil, err
 	}
 	return nil
+}
+
+// kerberosHosts yields the values of _HOST to try. A server on loopback is normally named after this machine,
+// but some realms have a principal for localhost.
+func (l *Login) kerberosHosts(ctx context.Context, host string, canonical bool) iter.Seq[string] {
+	hosts := []string{host}
+	own, err := os.Hostname()
+	if err == nil && IsLoopback(host) {
+		hosts = append(hosts, own)
+	}
+	if l.local {
+		slices.Reverse(hosts)
+	}
+	return func(yield func(string) bool) {
+		for _, name := range hosts {
+			if canonical && !yield(kerberos.CanonicalHost(ctx, net.DefaultResolver, name)) {
+				return
+			}
+			if (!canonical || name != host) && !yield(name) { // a server expands its own _HOST without DNS
+				return
+			}
+		}
+	}
 }
 
 // service returns the principal of the server on host.

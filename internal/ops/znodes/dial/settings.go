@@ -147,11 +147,18 @@ func (s *Settings) boolean(name string, fallback bool) (bool, error) {
 }
 
 // TLS returns the function that gives the configuration for a server's host, or nil if TLS is off.
+// It applies LocalTLS to loopback addresses.
 func (s *Settings) TLS() func(host string) *tls.Config {
 	if s.source == nil {
 		return nil
 	}
-	return s.source.Client
+	secure := s.source.Client
+	return func(host string) *tls.Config {
+		if !IsLoopback(host) {
+			return secure(host)
+		}
+		return LocalTLS(secure, s.localConfig)(host)
+	}
 }
 
 // NetDial returns Dialer in the form that words.Client and control.Admin take, or nil if Dialer is nil.

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dial
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"strings"
+
+	"paddock/internal/security/secret"
+	"paddock/internal/sys/textfile"
+)
+
+var errAuthSyntax = errors.New("must be scheme:data, such as digest:USER:PASSWORD")
+
+func parseCredential(text string) (Credential, error) {
+	scheme, data, ok := strings.Cut(text, ":")
+	if !ok || scheme == "" {
+		return Credential{}, errAuthSyntax
+	}
+	return Credential{scheme, data}, nil
+}
+
+func (l *Login) addAuth(value string) error {
+	c, err := parseCredential(value)
+	l.Auth = append(l.Auth, c)
+	return err
+}
+
+// DefineAuthFile adds only -auth-file to fs.
+func (l *Login) DefineAuthFile(fs *flag.FlagSet) {
+	fs.StringVar(&l.authFile, "auth-file", "", "a `FILE` of --auth values, one per line")
+}
+
+// LoadAuthFile puts the credentials of -auth-file before those of -auth. The settings must be loaded.
+func (l *Login) LoadAuthFile() error {
+	if l.authFile == "" {
+		return nil
+	}
+	list, err := readCredentials(l.authFile)
+	if err != nil {
+		return fmt.Errorf("-auth-file: %w", err)
+	}
+	secret.Warn(l.log, l.authFile)
+	l.Auth, l.fromFile = append(list, l.Auth...), len(list)
+	return nil
+}
+
+// readCredentials never quotes the file in an error. It keeps trailing spaces, which a password may have.
+func readCredentials(path string) (list []Credential, err error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	for i, line := range strings.Split(string(text), "\n") {
+		line = strings.TrimLeft(strings.TrimSuffix(line, "\r"), " \t")
+		if line == "" {
+			continue
+		}
+		c, err := parseCredential(line)
+		if err != nil {
+			return nil, fmt.Errorf("line %d of %s %w", i+1, path, err)
+		}
+		list = append(list, c)
+	}
+	if list == nil {
+		return nil, fmt.Errorf("%s is empty", path)
+	}
+	return list, nil
+}
