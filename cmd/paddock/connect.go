@@ -26,6 +26,7 @@ func connectFlags(cmd *cobra.Command, r *target.Resolver, kind target.Kind) {
 	r.Define(&flags, kind)
 	cmd.Flags().AddGoFlagSet(&flags)
 	r.Given = cmd.Flags().Changed
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return r.FlagError(err) })
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return r.Explain(run(cmd, args)) }
 }

@@ -344,3 +344,12 @@ func TestConsoleGetsOnlyTheLocalServersFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestSuggestedDoctorCommandIsQuoted(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.setenv("ZOOCFGDIR=@/$conf")
+		h.serve("@/$conf/zoo.cfg", "dataDir=@/a clientPort=2181")
+		h.want("doctor --skip disk,clock --timeout 60s", 0, "run: paddock doctor '@/$conf/zoo.cfg'")
+	})
+}

@@ -79,6 +79,7 @@ func TestLoginVariables(t *testing.T) {
 
 		h.write("@/bare", "secret:secret")
 		for line, status := range map[string]int{
+			"cli -auth secret ls /": 2, undoConfig + " --auth secret": 2, "console --auth=secret": 2,
 			"cli -auth-file @/bare ls /": 1,
 		} {
 			if out := h.want(line, status, "-auth"); strings.Contains(out, "secret") {

@@ -135,7 +135,7 @@ type shell struct {
 func (s *shell) options(args []string) ([]string, error) {
 	fs := s.flags()
 	if err := fs.Parse(args); err != nil {
-		return nil, s.explainFlag(err)
+		return nil, s.explainFlag(s.login.FlagError(err))
 	}
 	given := map[string]bool{}
 	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })

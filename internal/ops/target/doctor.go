@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/doctor"
 	"paddock/internal/ops/znodes/dial"
@@ -21,7 +22,7 @@ func (r *Resolver) Doctor(ctx context.Context, opt *doctor.Options) error {
 	if servers == "" && !isClosed(ctx, defaultAddr) {
 		if s, err := findLocalServer(); err == nil && s.Config != nil {
 			fmt.Fprintln(r.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor",
-				s.Source)
+				shellenv.Quote(s.Source))
 		}
 		return nil
 	}

@@ -24,7 +24,15 @@ func parseCredential(text string) (Credential, error) {
 
 func (l *Login) addAuth(value string) error {
 	c, err := parseCredential(value)
-	l.Auth = append(l.Auth, c)
+	l.Auth, l.badAuth = append(l.Auth, c), err != nil
+	return err
+}
+
+// FlagError returns the error of a flag parser, but without the value of -auth, which may be a password.
+func (l *Login) FlagError(err error) error {
+	if l.badAuth {
+		return fmt.Errorf("invalid value for flag --auth: %w", errAuthSyntax)
+	}
 	return err
 }
 

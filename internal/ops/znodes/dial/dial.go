@@ -40,7 +40,8 @@ type Login struct {
 	Hooks     zk.Hooks
 
 	authFile string
-	fromFile int // how many credentials at the start of Auth come from authFile
+	fromFile int  // how many credentials at the start of Auth come from authFile
+	badAuth  bool // a value of -auth was rejected
 }
 
 // A Credential is what a session adds with addauth.
