@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"paddock/internal/test/testutil"
 	"paddock/release/site"
 )
 
@@ -38,7 +37,6 @@ var (
 // TestMain moves into namespaces of its own. The build therefore has no network, the servers can have their usual ports,
 // and no process or mount outlives the tests.
 func TestMain(m *testing.M) {
-	testutil.UnsetConnectionVariables()
 	if os.Getenv("PADDOCK_DEBIAN") == "" {
 		log.Fatal("run these tests with release/test.sh")
 	}

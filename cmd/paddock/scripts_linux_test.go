@@ -180,7 +180,7 @@ func TestScriptsPassArgumentsAndStatus(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.expect(`echo 'printf "[%s]" "$@"; exit 7' > fake; chmod +x fake`, 0)
-	for script, args := range map[string]string{"zkCli": "[cli]", "zkTxnLogToolkit": "[toolkit][txnlog]",
+	for script, args := range map[string]string{"zkCli": "[cli][-server][localhost:2181][-client-configuration=]", "zkTxnLogToolkit": "[toolkit][txnlog]",
 		"zkSnapShotToolkit": "[toolkit][snapshot]", "zkSnapshotComparer": "[toolkit][compare]",
 		"zkSnapshotRecursiveSummaryToolkit": "[toolkit][summary]"} {
 		in.expect("PADDOCK=./fake "+script+".sh --config . -d 'a b' '*' ''", 7, "\n"+args+"[-d][a b][*][]--")

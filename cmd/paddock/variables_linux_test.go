@@ -80,7 +80,7 @@ func TestLoginVariables(t *testing.T) {
 		h.write("@/bare", "secret:secret")
 		for line, status := range map[string]int{
 			"cli -auth secret ls /": 2, undoConfig + " --auth secret": 2, "console --auth=secret": 2,
-			"cli -auth-file @/bare ls /": 1,
+			undoConfig + " --auth-file @/bare": 1,
 		} {
 			if out := h.want(line, status, "-auth"); strings.Contains(out, "secret") {
 				t.Errorf("%s prints the password: %s", line, out)

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"paddock/internal/test/testutil"
 )
 
 var (
@@ -20,7 +18,6 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	testutil.UnsetConnectionVariables()
 	// The tests mount over /etc/hosts and push to a registry, which is safe only in namespaces of their own.
 	if scratch == "" || os.Getpid() != 1 {
 		log.Fatal("run these tests with .ci/rehearsal")

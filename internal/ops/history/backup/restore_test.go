@@ -195,7 +195,7 @@ func TestOnlineNeedsRights(t *testing.T) {
 		}
 		wantError(t, restore(addr, "ip"), "403 Forbidden: run the command as root")
 		wantError(t, restore(addr, "digest root:wrong"), "403 Forbidden: wrong password")
-		wantError(t, restore("http://"+addr, "ip"), "nor an https URL")
+		wantError(t, restore("http://"+addr, "ip"), "admin.forceHttps=true, use HTTPS")
 		wantError(t, restore(addr+"/elsewhere", "ip"), "not from an admin server; if admin.commandURL")
 		must(t, restore(addr, "digest root:secret"))
 		wantChildren(t, "kept", s)
