@@ -8,8 +8,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -118,4 +120,32 @@ func TestEnsemble34(t *testing.T) {
 	cr.mixWith(older)
 	cr.verify()
 	cr.close()
+}
+
+// TestStatusBeside34 runs the migration guide's check after the first server has moved.
+func TestStatusBeside34(t *testing.T) {
+	for _, whitelist := range []string{"conf", "mntr"} { // without conf, it needs a session
+		t.Run(whitelist, func(t *testing.T) {
+			c, _ := newCluster34(t, "PAA")
+			for _, s := range c.servers {
+				s.configure("4lw.commands.whitelist=srvr,mntr," + whitelist)
+			}
+			c.startAll()
+			c.awaitLeader()
+			status := func(flag string) (string, error) {
+				args := append([]string{"status", "--ensemble", "--json", flag}, c.addrs()...)
+				out, err := exec.Command(c.at(1).program().command(t)[0], args...).CombinedOutput()
+				return string(out), err
+			}
+			out, err := status("--wait=1m")
+			if err != nil || !strings.Contains(out, `"id":"3","product":"zookeeper","version":"3.4.14"`) {
+				t.Fatalf("%v:\n%s", err, out)
+			}
+			c.at(2).end(syscall.SIGKILL)
+			out, err = status("--wait=0s")
+			if err == nil || !strings.Contains(out, `"state":"down"`) {
+				t.Errorf("with a member down: %v:\n%s", err, out)
+			}
+		})
+	}
 }

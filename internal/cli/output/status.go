@@ -36,9 +36,10 @@ func Status(w io.Writer, all []words.Status, asJSON bool) error {
 	return table.Flush()
 }
 
-// statusRow returns the cells of a row, separated by tabs.
-func statusRow(s words.Status, why string) string {
-	cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-"), why}
+// statusRow returns the cells of a row, separated by tabs. more follows the zxid.
+func statusRow(s words.Status, more ...string) string {
+	cells := []string{s.Addr, s.State, cmp.Or(s.Mode, "-"), cmp.Or(s.Zxid, "-")}
+	cells = append(cells, more...)
 	for i, cell := range cells {
 		cells[i] = Printable(cell)
 	}

@@ -27,7 +27,9 @@ const minCauseWidth = 24
 // statusForTerminal returns a table with each server's cause, followed by the details and the advice.
 func statusForTerminal(all []words.Status, width int) string {
 	var table, notes strings.Builder
-	for i, row := range alignedStatusRows(all) {
+	header, rows := alignedStatusRows(all)
+	fmt.Fprintln(&table, header)
+	for i, row := range rows {
 		s := all[i]
 		sentence, advice, _ := strings.Cut(Printable(cmp.Or(s.Reason, s.Warning)), ". ")
 		var note string
@@ -50,15 +52,17 @@ func statusForTerminal(all []words.Status, width int) string {
 	return table.String() + notes.String()
 }
 
-// alignedStatusRows returns each server's row, padded up to the column of the cause.
-func alignedStatusRows(all []words.Status) []string {
+// alignedStatusRows returns the header, and each server's row, padded up to the column of the cause.
+func alignedStatusRows(all []words.Status) (header string, rows []string) {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "ADDRESS\tSTATE\tMODE\tZXID\tID\tPRODUCT\tVERSION\t")
 	for _, s := range all {
-		fmt.Fprintln(table, statusRow(s, ""))
+		fmt.Fprintln(table, statusRow(s, cmp.Or(s.ID, "-"), cmp.Or(s.Product, "-"), cmp.Or(s.Version, "-"), ""))
 	}
 	table.Flush()
-	return strings.Split(text.String(), "\n")[:len(all)]
+	lines := strings.Split(text.String(), "\n")
+	return strings.TrimSpace(lines[0]), lines[1 : len(all)+1]
 }
 
 func appendCause(row, cause string, width int) string {

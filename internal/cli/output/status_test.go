@@ -27,17 +27,20 @@ func TestStatusForTerminal(t *testing.T) {
 		want string
 	}{
 		{"short rows", []words.Status{
-			{Addr: "a:1", State: words.Ready, Mode: "leader", Zxid: "0x1"},
+			{Addr: "a:1", State: words.Ready, Mode: "leader", Zxid: "0x1", ID: "1", Product: "paddock", Version: "0.10.0"},
 			{Addr: "b:1", State: words.Down, Reason: "refused"},
 		}, `
-a:1  ready  leader  0x1
-b:1  down   -       -    refused
+ADDRESS  STATE  MODE    ZXID  ID  PRODUCT  VERSION
+a:1      ready  leader  0x1   1   paddock  0.10.0
+b:1      down   -       -     -   -        -
+  refused
 `},
 		{"lost quorum", notReady("too few voters answer (no quorum); server 2: it refuses connections (a; b); "+
 			`server 3: timeout. Start them; otherwise run "paddock server recover /etc/zookeeper/zoo.cfg --gone 2,3"`,
 			""), `
-a:1  not-ready  -  -  too few voters answer (no
-                      quorum)
+ADDRESS  STATE      MODE  ZXID  ID  PRODUCT  VERSION
+a:1      not-ready  -     -     -   -        -
+  too few voters answer (no quorum)
 
 a:1:
   - server 2: it refuses connections (a; b)
@@ -47,7 +50,9 @@ a:1:
 `},
 		{"commands within sentences", notReady(`replaced. Save it with "paddock backup dir". `+
 			`If the recovery was a rehearsal or a mistake, run "paddock container recover --take-back" here`, ""), `
-a:1  not-ready  -  -  replaced
+ADDRESS  STATE      MODE  ZXID  ID  PRODUCT  VERSION
+a:1      not-ready  -     -     -   -        -
+  replaced
 
 a:1:
   Save it with
@@ -58,10 +63,14 @@ a:1:
   here
 `},
 		{"semicolon in a server line", notReady("b:2888:3888;2181 differs", ""), `
-a:1  not-ready  -  -  b:2888:3888;2181 differs
+ADDRESS  STATE      MODE  ZXID  ID  PRODUCT  VERSION
+a:1      not-ready  -     -     -   -        -
+  b:2888:3888;2181 differs
 `},
 		{"warning and control characters", notReady("a\x1b[2J. b\rc", "disk\afull"), `
-a:1  not-ready  -  -  a [2J
+ADDRESS  STATE      MODE  ZXID  ID  PRODUCT  VERSION
+a:1      not-ready  -     -     -   -        -
+  a [2J
 
 a:1:
   b c
@@ -70,7 +79,8 @@ a:1:
 		{"long address with a warning", []words.Status{
 			{Addr: "zk-0.zk.default.svc:2181", State: words.Ready, Warning: "the repair failed. Free some space"},
 		}, `
-zk-0.zk.default.svc:2181  ready  -  -
+ADDRESS                   STATE  MODE  ZXID  ID  PRODUCT  VERSION
+zk-0.zk.default.svc:2181  ready  -     -     -   -        -
   the repair failed
 
 zk-0.zk.default.svc:2181:
@@ -82,5 +92,17 @@ zk-0.zk.default.svc:2181:
 				t.Errorf("got:%s\nwant:%s", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestWideTerminalHasTheCauseInItsRow(t *testing.T) {
+	all := []words.Status{{Addr: "a:1", State: words.Down, Reason: "the server is stalled, or this is not its port"}}
+	const want = `
+ADDRESS  STATE  MODE  ZXID  ID  PRODUCT  VERSION
+a:1      down   -     -     -   -        -        the server is stalled, or this
+                                                  is not its port
+`
+	if got := "\n" + statusForTerminal(all, 80); got != want {
+		t.Errorf("got:%s", got)
 	}
 }

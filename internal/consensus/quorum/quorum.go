@@ -99,6 +99,11 @@ func (c *Config) WithVersion(version int64) *Config {
 	return &out
 }
 
+// SameQuorums reports whether both have the same voters, groups and weights. Addresses and observers may differ.
+func (c *Config) SameQuorums(o *Config) bool {
+	return slices.Equal(c.Voters(), o.Voters()) && c.sameWeights(o)
+}
+
 // SameMembers reports whether c and o are equivalent in an election: they have the same ids,
 // roles, quorum and election addresses, groups and weights
 // (docs/protocol/election.md#membership-changes). Versions and client addresses may differ.

@@ -4,8 +4,10 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"paddock/internal/consensus/diag"
@@ -17,37 +19,68 @@ import (
 // Check finds all members from those at addrs, and returns the status of each. A row in the state "unknown" stands
 // for members that it cannot find. The summary says how many voters can fail; it is "" if no server lists them.
 func Check(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
-	const orConf = ", or add conf to 4lw.commands.whitelist"
 	list, config, _ := find(ctx, c, addrs, askConfOrZnode) // the rows say why a server does not respond
 	rows = c.Status(ctx, list.Addrs())
 	if config == nil || len(config.Members) == 0 {
 		advice := "pass an ensemble member that is serving clients"
 		isServingMember := func(s words.Status) bool { return s.State == words.Ready && s.Mode != "standalone" }
 		if slices.ContainsFunc(rows, isServingMember) {
-			advice = "add conf to 4lw.commands.whitelist"
+			advice = "add conf to 4lw.commands.whitelist. If all members run ZooKeeper 3.4, omit --ensemble"
 		}
 		return append(rows, unknown("*", "cannot list the members: "+advice)), ""
 	}
+	ownConfigs := make([]*quorum.Config, len(list))
 	for i, m := range list {
-		if m.Addr == "" {
+		switch {
+		case m.Addr == "":
 			rows = slices.Insert(rows, i, unknown(m.ID, "pass its client address as an argument"))
-		} else if m.Host != "" && rows[i].State == words.Ready {
-			// Behind NAT or on a shared host, an inferred address can lead to another server.
-			// A member that runs standalone by mistake can still have its ID.
-			id, _, _ := askConfOrZnode(ctx, c, m.Addr)
-			if id != m.ID || rows[i].Mode == "standalone" {
-				rows[i] = unknown(m.ID, "not found at "+m.Addr+": pass its client address as an argument"+orConf)
-			}
+		case rows[i].State == words.Ready:
+			rows[i], ownConfigs[i] = confirm(ctx, c, config, m, rows[i])
+		case rows[i].State == words.Down && !slices.Contains(addrs, m.Addr):
+			rows[i].Reason += ". This address was inferred: if it is wrong, pass the right one as an argument"
 		}
+		rows[i].ID = m.ID
 	}
 	voters := map[int64]*words.Status{}
 	for _, id := range config.Voters() {
 		voters[id] = &rows[slices.IndexFunc(list, func(m Member) bool { return m.ID == fmt.Sprint(id) })]
 	}
 	markHiddenLeader(ctx, c, voters)
+	disagree := markDisagreement(rows, ownConfigs)
+	if disagree {
+		return rows, "the members disagree about the quorum; stopping one may stop all service"
+	}
 	ready := slices.DeleteFunc(config.Voters(), func(id int64) bool { return voters[id].State != words.Ready })
 	spare := max(fewestFailures(config, ready, 0)-1, 0)
 	return rows, fmt.Sprintf("%d of %d voters are ready; the ensemble can lose %d", len(ready), len(voters), spare)
+}
+
+// confirm checks that a ready row belongs to m, and returns m's row and its own membership, if it reports one.
+// Behind NAT or on a shared host, an inferred address can lead to another server.
+func confirm(
+	ctx context.Context, c words.Client, config *quorum.Config, m Member, row words.Status,
+) (words.Status, *quorum.Config) {
+	id, own, _ := askConfOrZnode(ctx, c, m.Addr)
+	isMember := id == m.ID && row.Mode != "standalone" // a member that runs standalone by mistake can keep its ID
+	if isMember || m.Host == "" {
+		return row, own
+	}
+	line, _ := config.Member(words.Number(m.ID))
+	// A load balancer's address can lead to another member each time.
+	listed := ClientAddr(config, line, c.TLS != nil, m.Addr, sameHost)
+	if listed != "" && listed != m.Addr && !elsewhere(listed, m.Addr) {
+		m.Addr = listed
+		row = c.Status(ctx, []string{listed})[0]
+		if row.State != words.Ready {
+			return row, nil
+		}
+		return confirm(ctx, c, config, m, row)
+	}
+	advice := "pass its client address as an argument, or add conf to 4lw.commands.whitelist"
+	if line.ID > math.MaxUint8 {
+		advice = "an ID above 255 needs conf in 4lw.commands.whitelist"
+	}
+	return unknown(m.ID, "not found at "+m.Addr+": "+advice), nil
 }
 
 func unknown(id, reason string) words.Status {
@@ -68,12 +101,16 @@ func askConfOrZnode(ctx context.Context, c words.Client, addr string) (string, *
 		return "", nil, err
 	}
 	defer client.Close()
+	id = fmt.Sprint(uint64(client.SessionID()) >> 56)
 	data, _, err := client.Get(ctx, "/zookeeper/config")
+	if errors.Is(err, zk.ErrNoNode) { // ZooKeeper 3.4
+		return id, nil, nil
+	}
 	if err != nil {
 		return "", nil, err
 	}
 	config, err = quorum.Parse(string(data))
-	return fmt.Sprint(uint64(client.SessionID()) >> 56), config, err
+	return id, config, err
 }
 
 // markHiddenLeader makes a leader with leaderServes=no ready. On its client port, it claims not to be serving.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"paddock/internal/consensus/quorum"
@@ -33,12 +34,17 @@ type apache struct {
 	mode, lines string
 }
 
+// release34 in place of lines stands for a member that runs ZooKeeper 3.4.
+const release34 = "3.4"
+
 func (a apache) respond(word string) string {
 	switch {
 	case a.id == 0 || word != "srvr" && word != "conf":
 		return ""
 	case a.mode == "":
 		return notServing
+	case word == "conf" && a.lines == release34:
+		return confOf(a.id, "") + "quorumPort=7\n"
 	case word == "conf":
 		return confOf(a.id, a.lines)
 	}
@@ -74,6 +80,16 @@ func TestCheck(t *testing.T) {
 			"a:1 ready follower, b:1 ready leader, server.3 unknown"},
 		"two names of one server": {"a:1", servers{"a:1": first, "b:1": second, "c:1": second},
 			"a:1 ready follower, b:1 ready leader, server.3 unknown"},
+		"a member has more voters": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {3, "follower", abc + " d:7:8"}},
+			"a:1 ready follower, b:1 ready leader, c:1 not-ready follower"},
+		"the given member differs": {"c:1", servers{"a:1": first, "b:1": second, "c:1": {3, "observer", abc + ":observer"}},
+			"c:1 not-ready observer, a:1 ready follower, b:1 ready leader"},
+		"other weights": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {3, "follower", abc + " group.1=1:2:3 weight.3=5"}},
+			"a:1 ready follower, b:1 ready leader, c:1 not-ready follower"},
+		"other observers": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {3, "follower", abc + " d:7:8:observer"}},
+			"a:1 ready follower, b:1 ready leader, c:1 ready follower"},
+		"ZooKeeper 3.4": {"a:1", servers{"a:1": first, "b:1": {2, "leader", release34}, "c:1": {3, "follower", release34}},
+			"a:1 ready follower, b:1 ready leader, c:1 ready follower"},
 		"a shared host": {"a:1", servers{"a:1": {1, "leader", "a:7:8 a:9:10"}},
 			"a:1 ready leader, server.2 unknown"},
 		"NAT, one address":   {"h:1", behindNAT, "h:1 ready leader, server.2 unknown"},
@@ -82,10 +98,42 @@ func TestCheck(t *testing.T) {
 		"no list":            {"a:1", servers{"a:1": {id: 1}}, "a:1 not-ready, server.* unknown"},
 	} {
 		c := client(func(addr, word string) string { return tt.servers[addr].respond(word) })
-		rows, _ := Check(t.Context(), c, strings.Fields(tt.given))
+		rows, summary := Check(t.Context(), c, strings.Fields(tt.given))
+		if slices.ContainsFunc(rows, notReady) && strings.HasSuffix(summary, "can lose 1") {
+			t.Errorf("%s: %s", name, summary)
+		}
 		if brief(rows) != tt.want {
 			t.Errorf("%s: %s", name, brief(rows))
 		}
+	}
+}
+
+func TestCheckThroughALoadBalancer(t *testing.T) {
+	const lines = "a:7:8 b:7:8"
+	servers := map[string]apache{"a:1": {1, "follower", lines}, "b:1": {2, "leader", lines}}
+	var requests atomic.Int32
+	c := client(func(addr, word string) string {
+		if addr == "balancer:1" {
+			addr = "b:1"
+			if requests.Add(1) == 1 {
+				addr = "a:1"
+			}
+		}
+		return servers[addr].respond(word)
+	})
+	rows, _ := Check(t.Context(), c, []string{"balancer:1"})
+	if got := brief(rows); got != "a:1 ready follower, b:1 ready leader" {
+		t.Error(got)
+	}
+}
+
+func TestAdviceForMembersThatAreNotFound(t *testing.T) {
+	first := apache{1, "leader", "a:7:8 b:7:8 server.300=c:7:8"}
+	servers := map[string]apache{"a:1": first, "c:1": {300 % 256, "follower", first.lines}}
+	c := client(func(addr, word string) string { return servers[addr].respond(word) })
+	rows, _ := Check(t.Context(), c, []string{"a:1"})
+	if !strings.Contains(rows[1].Reason, "was inferred") || !strings.Contains(rows[2].Reason, "above 255 needs conf") {
+		t.Errorf("%+v", rows)
 	}
 }
 

@@ -59,11 +59,15 @@ type source func(ctx context.Context, c words.Client, addr string) (id string, c
 func askConf(ctx context.Context, c words.Client, addr string) (string, *quorum.Config, error) {
 	text, err := c.Ask(ctx, addr, "conf")
 	settings, lines, _ := strings.Cut(text, "membership: \n")
-	if lines == "" {
-		return "", nil, err
+	values := words.Pairs(settings, "\n", "=")
+	switch {
+	case lines != "":
+		config, err := quorum.Parse(lines)
+		return values["serverId"], config, err
+	case values["quorumPort"] != "": // a member that runs ZooKeeper 3.4, which lists no members
+		return values["serverId"], nil, err
 	}
-	config, err := quorum.Parse(lines)
-	return words.Pairs(settings, "\n", "=")["serverId"], config, err
+	return "", nil, err
 }
 
 // find returns the members, the newest membership or nil, and one error for each of addrs.

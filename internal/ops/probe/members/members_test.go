@@ -26,7 +26,10 @@ func confOf(id int, lines string) string {
 		conf += "membership: \n"
 	}
 	for i, line := range strings.Fields(lines) {
-		conf += fmt.Sprintf("server.%d=%s\n", i+1, line)
+		if !strings.Contains(line, "=") { // not a group or a weight
+			conf += fmt.Sprintf("server.%d=", i+1)
+		}
+		conf += line + "\n"
 	}
 	return conf
 }

@@ -22,6 +22,11 @@ type Status struct {
 	Zxid    string `json:"zxid,omitempty"`
 	Reason  string `json:"reason,omitempty"`  // why it is not ready
 	Warning string `json:"warning,omitempty"` // a failure that does not affect readiness
+
+	// Identify sets these, as far as the server reveals them.
+	ID      string `json:"id,omitempty"`
+	Product string `json:"product,omitempty"` // paddock or zookeeper
+	Version string `json:"version,omitempty"`
 }
 
 // Status asks the servers at the same time, with words that every whitelist allows.

@@ -111,22 +111,21 @@ func TestStatus(t *testing.T) {
 		answers answers
 		want    Status
 	}{
-		{"ready", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Server: 1\n"}, Status{"a:1", Ready, "follower", "0x7", "", ""}},
-		{"ready with a warning", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Warning: full\n"}, Status{"a:1", Ready, "follower", "0x7", "", "full"}},
+		{"ready", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Server: 1\n"}, Status{Addr: "a:1", State: Ready, Mode: "follower", Zxid: "0x7"}},
+		{"ready with a warning", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Warning: full\n"}, Status{Addr: "a:1", State: Ready, Mode: "follower", Zxid: "0x7", Warning: "full"}},
 		{"hears a second ensemble", answers{"srvr": paddock, "redy": "ready\n", "lnge": "Second ensemble: both\n"},
-			Status{"a:1", NotReady, "follower", "0x7", "a second ensemble serves beside it (split brain): both", ""}},
+			Status{Addr: "a:1", State: NotReady, Mode: "follower", Zxid: "0x7", Reason: "a second ensemble serves beside it (split brain): both"}},
 		{"serves and is not ready", answers{"srvr": paddock, "redy": "not ready: slow\n", "lnge": "Warning: full\n"},
-			Status{"a:1", NotReady, "follower", "0x7", "slow", "full"}},
-		{"version without redy", answers{"srvr": paddock, "redy": "", "lnge": ""}, Status{"a:1", Ready, "follower", "0x7", "", ""}},
-		{"hangs between the words", answers{"srvr": paddock, "redy": hangs}, Status{"a:1", NotReady, "follower", "0x7", "a:1: no response within 1m0s", ""}},
-		{"Apache", answers{"srvr": "Zookeeper version: 3.9.5-293c\nZxid: 0x7\nMode: leader\n"}, Status{"a:1", Ready, "leader", "0x7", "", ""}},
-		{"read-only", answers{"srvr": "Zxid: 0x7\nMode: read-only\n"}, Status{"a:1", NotReady, "read-only", "0x7", "it has no leader", ""}},
-		{"Apache is looking", answers{"srvr": notServing, "redy": ""}, Status{"a:1", NotReady, "", "", "it is not serving requests", ""}},
+			Status{Addr: "a:1", State: NotReady, Mode: "follower", Zxid: "0x7", Reason: "slow", Warning: "full"}},
+		{"version without redy", answers{"srvr": paddock, "redy": "", "lnge": ""}, Status{Addr: "a:1", State: Ready, Mode: "follower", Zxid: "0x7"}},
+		{"hangs between the words", answers{"srvr": paddock, "redy": hangs}, Status{Addr: "a:1", State: NotReady, Mode: "follower", Zxid: "0x7", Reason: "a:1: no response within 1m0s"}},
+		{"Apache", answers{"srvr": "Zookeeper version: 3.9.5-293c\nZxid: 0x7\nMode: leader\n"}, Status{Addr: "a:1", State: Ready, Mode: "leader", Zxid: "0x7"}},
+		{"read-only", answers{"srvr": "Zxid: 0x7\nMode: read-only\n"}, Status{Addr: "a:1", State: NotReady, Mode: "read-only", Zxid: "0x7", Reason: "it has no leader"}},
+		{"Apache is looking", answers{"srvr": notServing, "redy": ""}, Status{Addr: "a:1", State: NotReady, Reason: "it is not serving requests"}},
 		{"says why it does not serve", answers{"srvr": notServing, "redy": "not ready: replaced\n", "lnge": "Warning: full\n"},
-			Status{"a:1", NotReady, "", "", "it is not serving requests: replaced", "full"}},
-		{"other protocol", answers{"srvr": "HTTP/1.1 400 Bad Request\r\n"}, Status{"a:1", Down, "", "", ErrNotServer.Error(), ""}},
-		{"hangs", answers{"srvr": hangs}, Status{"a:1", Down, "", "",
-			"a:1: no response within 1m0s (the server is stalled, or this is not its client port)", ""}},
+			Status{Addr: "a:1", State: NotReady, Reason: "it is not serving requests: replaced", Warning: "full"}},
+		{"other protocol", answers{"srvr": "HTTP/1.1 400 Bad Request\r\n"}, Status{Addr: "a:1", State: Down, Reason: ErrNotServer.Error()}},
+		{"hangs", answers{"srvr": hangs}, Status{Addr: "a:1", State: Down, Reason: "a:1: no response within 1m0s (the server is stalled, or this is not its client port)"}},
 	} {
 		testutil.VirtualTime(t, func(t *testing.T) {
 			if got := tt.answers.client(t).Status(t.Context(), []string{"a:1"}); got[0] != tt.want {
