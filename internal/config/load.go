@@ -380,7 +380,7 @@ func (l *loader) warnUnhonoured() {
 	var order []string
 	for _, s := range l.inOrder() {
 		r := find(s.key)
-		if r == nil || r.fate == honoured || r.off != "" && strings.EqualFold(r.off, s.value) {
+		if r == nil || r.fate == honoured || r.isOff(s.value) {
 			continue
 		}
 		head := "not supported yet (" + r.why + ")"

@@ -94,6 +94,9 @@ const (
 
 func (r *row) pattern() bool { return strings.HasSuffix(r.key, ".N") || strings.HasSuffix(r.key, ".*") }
 
+// isOff reports whether value disables the feature.
+func (r *row) isOff(value string) bool { return r.off != "" && strings.EqualFold(r.off, value) }
+
 func (r *row) upper() int64 { return cmp.Or(r.hi, largest) }
 
 // store parses s into the row's field of c. It returns a reason to refuse s, or a note for the warnings.

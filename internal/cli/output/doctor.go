@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/doctor"
 )
@@ -46,11 +47,29 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 		line("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem)
 		line("    %s", f.Advice)
 	}
-	if len(r.Unchecked) > 0 {
-		line("not checked %s", strings.Join(byReason(r.Unchecked), "; "))
+	for _, text := range byReason(r.Unchecked) {
+		line("not checked %s", text)
 	}
-	line("%s", shown.Summary())
+	summary := shown.Summary()
+	if terminal.Width(w) > 0 { // scripts read the plain summary
+		summary += incompleteChecks(r.Unchecked)
+	}
+	line("%s", summary)
 	return out.Flush()
+}
+
+// incompleteChecks returns the end of the summary, which counts the checks that did not run fully on all servers.
+func incompleteChecks(all []doctor.Unchecked) string {
+	names := map[string]bool{}
+	for _, u := range all {
+		for _, name := range u.Checks {
+			names[name] = true
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %d of %d checks incomplete", len(names), len(doctor.Checks))
 }
 
 // byProblem merges findings that differ only in their server. The JSON keeps one for each server.

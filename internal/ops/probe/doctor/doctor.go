@@ -140,7 +140,7 @@ func (e *exam) checkServer(s *server) {
 		e.checkAccess(s)
 		e.checkFiles(s)
 	} else {
-		e.unchecked(s, needsConfig, "config", "ports", "logs")
+		e.unchecked(s, needsConfig, "config", "ports", "logs", "sequence")
 	}
 	e.checkGivenUp(s)
 	e.checkRoom(s)

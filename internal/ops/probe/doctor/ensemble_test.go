@@ -75,7 +75,7 @@ func TestHealthyEnsembleAndLostPeer(t *testing.T) {
 			must(t, connect(t, s.Addr()).Sync(t.Context(), "/"))
 		}
 		has(t, c.finds(files(e)+","+e.Addr()), `^(examined .*\n){4}history of server.1 .*\n0 errors, 0 warnings\n$`)
-		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}history of .*\nnot checked \[config, ports, logs\] .*\n0 errors`)
+		has(t, c.finds(e.Addr(4)), `^(examined .*\n){4}history of .*\nnot checked \[config, ports, logs, sequence\] .*\n0 errors`)
 
 		lost := leader%3 + 1
 		e.Stop(lost)

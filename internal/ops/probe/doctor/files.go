@@ -67,7 +67,7 @@ func (s *server) repairAdvice() string {
 // checkFiles reads the logs, the tree and the epochs. The server may be writing them.
 func (e *exam) checkFiles(s *server) {
 	if e.skips("logs") {
-		e.unchecked(s, "with --skip logs no data file is read", "lineage", "digests", "epochs", "maxbuffer")
+		e.unchecked(s, "with --skip logs no data file is read", "lineage", "digests", "epochs", "maxbuffer", "sequence")
 		return
 	}
 	c := s.cfg
@@ -112,11 +112,11 @@ func (e *exam) checkData(s *server, src *storage.Source, logs []storage.File) pr
 	last, err := e.checkTree(s, src)
 	if errors.Is(err, memlimit.ErrLow) {
 		level = failure
-		e.unchecked(s, err.Error(), "logs", "digests", "maxbuffer")
+		e.unchecked(s, err.Error(), "logs", "digests", "maxbuffer", "sequence")
 	} else if err != nil {
 		level = failure
 		e.fileError(s, level, "logs", err)
-		e.unchecked(s, "the tree cannot be loaded", "digests", "maxbuffer")
+		e.unchecked(s, "the tree cannot be loaded", "digests", "maxbuffer", "sequence")
 	}
 	checks, err := src.CheckLogs()
 	if err != nil {

@@ -270,7 +270,7 @@ func TestTreeLeavesMemoryForTheServer(t *testing.T) {
 	dir, c := apachesData(t, "rolled-standalone")
 	c.memory = func() int64 { return 30 << 20 }
 	examine := func(want ...string) {
-		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked .*\[logs, digests, maxbuffer\] .* too little memory`)
+		has(t, c.finds(writeConfig(t, dir, ""), want...), `not checked .*\[logs, digests, maxbuffer, sequence\] .* too little memory`)
 	}
 	examine()
 	write(t, filepath.Join(dir, "version-2", "log.ff"), "The logs are still checked.\n")

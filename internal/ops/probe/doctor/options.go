@@ -25,31 +25,39 @@ func (e *exam) checkJavaOptions(s *server) {
 	if s.Paddock {
 		return
 	}
-	options, found := apacheOptions(s.name)
+	jvm, found := apacheOptions(s.name)
 	if !found && s.Mode != "" {
 		const reason = "cannot read Apache ZooKeeper's command line: check that its -D options are in java.env"
 		e.unchecked(s, reason, "config")
 	}
+	for _, source := range jvm.unread {
+		const advice = ": run the doctor as that server's user, or check that those -D options are in java.env"
+		e.unchecked(s, "cannot read Apache ZooKeeper's Java options from "+source+advice, "config")
+	}
+	for _, name := range s.cfg.UnsupportedOptions(jvm.options) {
+		e.find(warning, "config", s, "Apache ZooKeeper is running with %s, which paddock does not support yet", name).
+			advise("Do not migrate if you depend on this option.")
+	}
 	javaEnv := filepath.Join(filepath.Dir(s.name), "java.env")
-	for _, name := range s.cfg.MissingOptions(options) {
+	for _, name := range s.cfg.MissingOptions(jvm.options) {
 		e.find(warning, "config", s, "Apache ZooKeeper is running with %s, which paddock would not receive", name).
 			advise("Before you migrate, add the option with its current value to SERVER_JVMFLAGS in " + javaEnv + ".")
 	}
 }
 
-// apacheOptions returns the JVM arguments of the Apache servers that run on a zoo.cfg. It needs Linux's /proc.
-func apacheOptions(file string) (options []string, found bool) {
+// apacheOptions returns the JVM options of the Apache servers that run on a zoo.cfg. It needs Linux's /proc.
+func apacheOptions(file string) (jvm jvmOptions, found bool) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		line, _ := os.ReadFile(process + "/cmdline") // the process may have exited
 		args := strings.Split(string(line), "\x00")
 		class := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(apacheMainClasses, arg) })
 		if class >= 0 && class+1 < len(args) && config.SameFile(pathSeenBy(process, args[class+1]), file) {
-			options = append(options, args[:class]...)
+			jvm.addProcess(process, args[:class])
 			found = true
 		}
 	}
-	return options, found
+	return jvm, found
 }
 
 // pathSeenBy resolves a path as a process does, which may be in a container.

@@ -55,3 +55,42 @@ func TestOptionsThatAMigrationWouldLose(t *testing.T) {
 		})
 	}
 }
+
+func TestOptionsOutsideTheCommandLine(t *testing.T) {
+	const on, off = "-Dzookeeper.skipACL=yes", "-Dzookeeper.skipACL=no"
+	lost := []string{"warning config .* running with -Dzookeeper.skipACL, which paddock would not"}
+	for name, tc := range map[string]struct {
+		variable, value, arg string
+		want                 []string
+	}{
+		"JAVA_TOOL_OPTIONS":         {"JAVA_TOOL_OPTIONS", "-Xmx1g " + on, "-server", lost},
+		"the command line wins":     {"JAVA_TOOL_OPTIONS", on, off, nil},
+		"_JAVA_OPTIONS wins":        {"_JAVA_OPTIONS", on, off, lost},
+		"@FILE":                     {"OTHER", "", "@my options", lost},
+		"@FILE in JDK_JAVA_OPTIONS": {"JDK_JAVA_OPTIONS", "'@my options'", "-server", lost},
+		"VMOptionsFile":             {"OTHER", "", "-XX:VMOptionsFile=my options", lost},
+		"unsupported": {"OTHER", "", "-Dzookeeper.emulate353TTLNodes=true",
+			[]string{"warning config .* -Dzookeeper.emulate353TTLNodes, which paddock does not support"}},
+		"unsupported but off": {"OTHER", "", "-Dzookeeper.pathStats.enabled=false", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			file := writeConfig(t, dir, "")
+			write(t, filepath.Join(dir, "my options"), "# don't edit\r\n\""+on+"\" # isn't "+off+"\r\n")
+			t.Setenv(tc.variable, tc.value)
+			fakeJava(t, dir, tc.arg, apacheMainClasses[0], file)
+			offline(t).finds(file, tc.want...)
+		})
+	}
+}
+
+func TestUnreadableOptionsAreReported(t *testing.T) {
+	dir := t.TempDir()
+	file := writeConfig(t, dir, "")
+	fakeJava(t, dir, "@deleted", apacheMainClasses[0], file)
+	has(t, offline(t).finds(file), `not checked \[config\] .* Java options from deleted: `)
+
+	var jvm jvmOptions
+	jvm.addProcess(dir, nil) // which has no file environ
+	has(t, strings.Join(jvm.unread, " "), "_JAVA_OPTIONS")
+}

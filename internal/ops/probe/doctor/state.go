@@ -51,7 +51,9 @@ func (e *exam) checkState(s *server) {
 	causes := e.noLeaderCauses(s)
 	switch {
 	case s.addr == "":
-		e.unchecked(s, "the server has no plain client port: use the flags for TLS", "memory", "watches", "connections", "library", "server")
+		const reason = "the server has no plain client port: pass --tls-truststore, " +
+			"and --tls-keystore if it requires a client certificate"
+		e.unchecked(s, reason, "memory", "clock", "watches", "connections", "limits", "library", "server")
 	case !s.up && e.hasError(s, "config", "myid", "addresses", "ports", "disk", "logs", "certificates"): // that is the cause
 	case !s.up && s.members() == nil && e.hasError(s, "members"): // likewise; see checkShrunkList
 	case s.tlsError() != nil:
