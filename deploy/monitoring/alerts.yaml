@@ -15,9 +15,10 @@ groups:
         annotations: {summary: "{{ $labels.instance }} is not ready to serve clients. Run paddock status or check /readyz for the reason."}
       - alert: PaddockUnavailable
         # A server that is down has no paddock_ready, and a deleted pod has no "up" series either.
-        # A scheduled backup in the same job stays up, but is not a server.
+        # A scheduled backup is not a server, whether it is up or has stopped within the last week.
         expr: >-
-          max by (job) (up{job=~".*(paddock|zookeeper).*"} unless on (job, instance) paddock_backup_failures_total) == 0
+          max by (job) (up{job=~".*(paddock|zookeeper).*"}
+          unless on (job, instance) last_over_time(paddock_backup_failures_total[7d])) == 0
           or (group by (job) (last_over_time(paddock_ready[1h])) unless on (job) paddock_ready == 1)
         for: 30s
         labels: {severity: critical}
@@ -109,3 +110,11 @@ groups:
         expr: min by (job, instance) ({__name__=~"paddock_(client|quorum)_(certificate|authority)_seconds_left"}) < 30 * 86400
         labels: {severity: warning}
         annotations: {summary: "A TLS certificate or CA certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."}
+      - alert: PaddockCertificateRefused
+        expr: paddock_quorum_certificate_self_test == 2
+        labels: {severity: critical}
+        annotations: {summary: "The other servers will refuse the quorum TLS certificate of {{ $labels.instance }} at the next election or restart. Stop renewing certificates, and see its log for the reason."}
+      - alert: PaddockSequenceNearsOverflow
+        expr: sum by (job) (increase(paddock_high_sequence_creates_total[1h])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "A sequence counter in {{ $labels.job }} is above 80% of its maximum, at which sequential creates fail. The leader's log names the parent znode."}

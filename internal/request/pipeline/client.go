@@ -73,6 +73,7 @@ type Counts struct {
 	Commits          atomic.Int64
 	Events           atomic.Int64
 	Reaped           atomic.Int64
+	HighSequences    atomic.Int64 // sequential creates whose counter was near or past overflow
 	DigestMismatches atomic.Int64 // transactions whose digest was not the tree's
 }
 

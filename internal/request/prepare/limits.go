@@ -4,6 +4,7 @@ package prepare
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"paddock/jute"
@@ -102,4 +103,27 @@ func (p *Preparer) fits(asked, fixed []proto.ACL, body jute.Record) bool {
 	}
 	p.expanded += jute.Size(body)
 	return p.expanded <= p.maxBody()
+}
+
+// highSequence is 80% of the largest sequence number, the doctor's threshold.
+const highSequence = math.MaxInt32 - math.MaxInt32/5
+
+// checkSequence counts and logs a sequential create whose number is near or past the overflow.
+func (p *Preparer) checkSequence(parent string, number int32) {
+	if number >= 0 && number < highSequence {
+		return
+	}
+	if p.opt.HighSequence != nil {
+		p.opt.HighSequence()
+	}
+	if p.now-p.sequenceWarnedAt < time.Minute.Milliseconds() {
+		return
+	}
+	p.sequenceWarnedAt = p.now
+	problem := "a sequence counter is close to overflow"
+	if number < 0 || number == math.MaxInt32 {
+		problem = "a sequence counter has overflowed"
+	}
+	p.opt.Logger.Warn(problem+": move the application to a new parent znode",
+		"path", parent, "counter", number, "max", math.MaxInt32)
 }

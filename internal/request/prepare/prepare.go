@@ -25,6 +25,7 @@ import (
 type Options struct {
 	EnforceQuota func() bool                     // reports whether hard quotas refuse writes now; nil is never
 	OverQuota    func(path string, ids []acl.ID) // is called when a quota refuses a write; may be nil
+	HighSequence func()                          // is called for a sequential create whose counter is near or past overflow; may be nil
 
 	Logger *slog.Logger
 	ACL    *acl.Authority
@@ -45,13 +46,14 @@ type Options struct {
 
 // Preparer prepares the writes of one leadership. It is not safe for concurrent use.
 type Preparer struct {
-	opt           Options
-	zxid          proto.Zxid // of the last transaction
-	digest        uint64     // of the tree after it
-	inflight      inflight
-	full          bool  // the last message about the tree's room said that it is full
-	warnedAt      int64 // time of the last message about too many ephemeral znodes
-	quotaWarnedAt int64 // likewise, about a hard quota
+	opt              Options
+	zxid             proto.Zxid // of the last transaction
+	digest           uint64     // of the tree after it
+	inflight         inflight
+	full             bool  // the last message about the tree's room said that it is full
+	warnedAt         int64 // time of the last message about too many ephemeral znodes
+	quotaWarnedAt    int64 // likewise, about a hard quota
+	sequenceWarnedAt int64 // likewise, about a sequence counter
 
 	view     tree.View
 	now      int64 // ms since 1970

@@ -31,6 +31,7 @@ func Create(p *Preparer, s *Step) (jute.Record, proto.Code) {
 	}
 	path, valid, crc := s.Path, s.validPath, s.crc
 	if s.isSequential() {
+		p.checkSequence(up, parent.st.Cversion)
 		path = sequential(path, parent.st.Cversion)
 		valid, crc = validPath(path), p.inflight.sums.Path(path, s.data)
 	}

@@ -76,13 +76,28 @@ func (w *watcher) start() (err error) {
 	return err
 }
 
+// The results of a failed self-test. A metric exports these values.
+const (
+	mayBeRefused  = 1 // depending on the peers' trust stores, DNS or revocation checks
+	willBeRefused = 2
+)
+
+// SelfTest returns the result of the handshake self-test of the certificates in use, or 0 if it has not failed.
+func (s *Source) SelfTest() int64 { return s.selfTest.Load() }
+
 // warnOfProblems runs here and not in Load, so that slow DNS does not hold up a start.
 func (w *watcher) warnOfProblems(ctx context.Context) {
+	var result int64
 	for _, p := range w.rehearse(ctx) {
+		result = max(result, mayBeRefused)
+		if p.Certain {
+			result = willBeRefused
+		}
 		if ctx.Err() == nil {
 			w.log.Warn("the TLS handshake self-test failed", "err", p.Text, "advice", p.Advice)
 		}
 	}
+	w.selfTest.Store(result)
 }
 
 func (w *watcher) run(ctx context.Context) {

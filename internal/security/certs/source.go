@@ -38,7 +38,8 @@ type Source struct {
 	revocation revocation
 	stores     atomic.Pointer[storeSet]
 	used       inUse
-	warned     sync.Map // the certificates of whose end the log has warned today
+	selfTest   atomic.Int64 // see SelfTest
+	warned     sync.Map     // the certificates of whose end the log has warned today
 
 	stop    context.CancelFunc
 	watcher sync.WaitGroup

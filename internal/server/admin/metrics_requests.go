@@ -81,6 +81,9 @@ func (a *Admin) writeMetrics() []Metric {
 		tails("propagation_latency", "age of a transaction when it is applied here, subject to clock skew", &m.Propagation),
 		counter("paddock_transactions_total", n.Commits.Load(), "transactions applied"),
 		counter("paddock_znodes_reaped_total", n.Reaped.Load(), "container and TTL znodes that the server removed"),
+		counter("paddock_high_sequence_creates_total", n.HighSequences.Load(),
+			"sequential creates whose counter is above 80% of its maximum; only the leader counts them").
+			alertIf("it grows"),
 		counter("digest_mismatches_count", n.DigestMismatches.Load(), "transactions whose digest the tree did not match").
 			alertIf("it is above 0"),
 		counter("prep_processor_request_queued", proposed, "writes prepared"),

@@ -113,6 +113,9 @@ func (a *Admin) tlsMetrics() []Metric {
 		left("paddock_quorum_certificate_seconds_left", t.QuorumNotAfter, "the certificate for other servers"),
 		left("paddock_client_authority_seconds_left", t.ClientTrustNotAfter, "the first CA or pinned certificate of clients"),
 		left("paddock_quorum_authority_seconds_left", t.QuorumTrustNotAfter, "the first CA or pinned certificate of other servers"),
+		gauge("paddock_quorum_certificate_self_test", t.QuorumSelfTest,
+			"with TLS only: 0 if the certificate passed its self-test, 1 if other servers may refuse it, 2 if they will").
+			alertIf("it is 2").onlyIf(!t.QuorumNotAfter.IsZero()),
 	}
 }
 

@@ -17,6 +17,8 @@ type TLS struct {
 	ClientNotAfter, QuorumNotAfter time.Time
 	// When the first authority or pinned certificate of its peers ends; zero if none is in use.
 	ClientTrustNotAfter, QuorumTrustNotAfter time.Time
+	// The result of the quorum certificate's handshake self-test.
+	QuorumSelfTest int64
 }
 
 // port returns secureClientPort as conf shows it.

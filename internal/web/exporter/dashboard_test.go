@@ -8,12 +8,9 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +18,6 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/ops/history/chains"
 	"paddock/internal/test/servertest"
-	"paddock/internal/test/servertest/process"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
 	"paddock/zk"
@@ -119,10 +115,7 @@ func twoEnsembles(t *testing.T) *servertest.Ensemble {
 
 // TestDashboardAndAlerts has a real Prometheus scrape an ensemble.
 func TestDashboardAndAlerts(t *testing.T) {
-	program, err := exec.LookPath("prometheus")
-	if err != nil {
-		t.Skip("this needs prometheus: see .ci/alerts")
-	}
+	needPrometheus(t)
 	e := servertest.NewEnsemble(t, "ppp", options(keys{"metricsProvider.jmxNames": "on", "limit.local": "ip:127.0.0.1"}))
 	e.Start()
 	leader := e.Leader()
@@ -139,7 +132,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 		shrunkTargets = append(shrunkTargets, export(t, s).Addr.String())
 	}
 	operator := must(zk.Connect(t.Context(), shrunk.Addr(shrunk.Leader())))
-	_, _, err = operator.Reconfig(t.Context(), zk.Reconfiguration{Leaving: []string{fmt.Sprint(shrunk.Leader()%3 + 1)}, Version: -1})
+	_, _, err := operator.Reconfig(t.Context(), zk.Reconfiguration{Leaving: []string{fmt.Sprint(shrunk.Leader()%3 + 1)}, Version: -1})
 	operator.Close()
 	must(0, err)
 	var splitTargets []string
@@ -176,30 +169,8 @@ func TestDashboardAndAlerts(t *testing.T) {
 		shipped+"/alerts.yaml", must(json.Marshal(targets)), must(json.Marshal(shrunkTargets)), must(json.Marshal(splitTargets)),
 		dir+"/pods.json", targets[gone-1], backups.Addr(), targets[0], testport.Free(t), backups.Addr(),
 		other.Listener.Addr()), 0o600))
-	addr := fmt.Sprint("127.0.0.1:", testport.Free(t))
-	p := must(process.StartLogged(exec.Command(program, "--config.file", dir+"/prometheus.yaml", "--storage.tsdb.path", dir, "--web.listen-address", addr), dir+"/log"))
-	t.Cleanup(p.Kill)
-
-	get := func(path string, data any) {
-		if p.Exited() {
-			t.Fatalf("%s", must(os.ReadFile(dir+"/log")))
-		}
-		answer := struct{ Data, Error any }{Data: data}
-		if _, body, err := request(t, "GET", "http://"+addr+"/api/v1/"+path, nil); err == nil && json.Unmarshal([]byte(body), &answer) == nil && answer.Error != nil {
-			t.Fatalf("%s: %v", path, answer.Error)
-		}
-	}
-	defer func() {
-		if t.Failed() {
-			_, body, _ := request(t, "GET", "http://"+addr+"/api/v1/targets", nil)
-			t.Log(regexp.MustCompile(`"lastError":"[^,]*`).FindAllString(body, -1))
-		}
-	}()
-	finds := func(query string) bool {
-		var data struct{ Result []struct{ Value [2]any } }
-		get("query?query="+url.QueryEscape(query), &data)
-		return slices.ContainsFunc(data.Result, func(r struct{ Value [2]any }) bool { return r.Value[1] != "NaN" })
-	}
+	prom := startPrometheus(t, dir)
+	defer prom.logScrapeErrors()
 	c := must(zk.Connect(t.Context(), e.Addr(leader)))
 	defer c.Close()
 	await := func(query string) {
@@ -208,7 +179,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 			must(c.Set(t.Context(), "/", nil, -1))
 			must(0, c.Sync(t.Context(), "/"))
 			must(c.Children(t.Context(), "/"))
-			return finds(query)
+			return prom.finds(query)
 		})
 	}
 
@@ -230,24 +201,24 @@ func TestDashboardAndAlerts(t *testing.T) {
 			Rules []struct{ Name, Query string }
 		}
 	}
-	get("rules", &rules)
+	prom.get("rules", &rules)
 	comparison := regexp.MustCompile(` (?:[<>]|==|or|and on ?\(.*?\)) `)
 	for _, rule := range rules.Groups[0].Rules {
 		for _, side := range comparison.Split(rule.Query, -1) {
-			if strings.ContainsAny(side, "_{") && rule.Name != "PaddockCertificateExpires" && rule.Name != "PaddockUnavailable" {
+			if strings.ContainsAny(side, "_{") && !strings.HasPrefix(rule.Name, "PaddockCertificate") && rule.Name != "PaddockUnavailable" {
 				await(side)
 			}
 		}
 	}
 	await(`rate(fsynctime_count{job="zookeeper-of-apache"}[5m]) > 0`)
 	for _, rule := range rules.Groups[0].Rules {
-		if finds("(" + rule.Query + `) and on (job) up{job="zookeeper-of-apache"}`) {
+		if prom.finds("(" + rule.Query + `) and on (job) up{job="zookeeper-of-apache"}`) {
 			t.Errorf("%s fires for another program", rule.Name)
 		}
 	}
 	// The other alerts depend on this machine's disk and memory.
 	const alerts = `ALERTS{job="paddock",alertname=~"Paddock(Down|Unavailable|VoterMissing|ServerWithoutVote|OtherData|SecondEnsemble|LeadersDoNotLast)"}`
-	if len(dashboard.Panels) == 0 || finds(alerts) {
+	if len(dashboard.Panels) == 0 || prom.finds(alerts) {
 		t.Fatal("there is no panel, or a healthy ensemble has an alert")
 	}
 	await(`ALERTS{alertname="PaddockBackupIsOld",job="zk"}`)
