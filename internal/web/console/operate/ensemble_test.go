@@ -26,7 +26,7 @@ import (
 )
 
 type member struct {
-	ID string
+	ID string `json:"id"`
 	top.Vitals
 }
 
