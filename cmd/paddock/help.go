@@ -84,10 +84,13 @@ func explainUsage(err error, cmd *cobra.Command, args []string) error {
 	return explainArgument(err, cmd)
 }
 
-// etcdHints point from etcdctl's commands to their equivalents.
-var etcdHints = map[string]string{
+// equivalentHints point from etcdctl's commands, and other common guesses, to their equivalents.
+var equivalentHints = map[string]string{
 	"paddock put":           "To write a znode, use paddock cli create or paddock cli set.",
 	"paddock member":        "To list the members, use paddock cli config.",
+	"paddock members":       "To list the members, use paddock cli config.",
+	"paddock recover":       "To recover a lost quorum, use paddock server recover or paddock container recover.",
+	"paddock sessions":      "To see the clients and their sessions, use paddock top.",
 	"paddock snapshot save": "To back up a server, use paddock backup.",
 }
 
@@ -96,7 +99,7 @@ func unknownCommand(parent *cobra.Command, word string) error {
 	if hint := commandHint(word); hint != "" && !parent.HasParent() {
 		return fmt.Errorf("unknown command %q; %s", word, hint)
 	}
-	if hint := etcdHints[parent.CommandPath()+" "+word]; hint != "" {
+	if hint := equivalentHints[parent.CommandPath()+" "+word]; hint != "" {
 		return fmt.Errorf("unknown command %q for %q\n%s", word, parent.CommandPath(), hint)
 	}
 	hint := parent.CommandPath() + " --help lists the commands."

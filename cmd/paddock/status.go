@@ -30,13 +30,16 @@ func readinessCommand() *cobra.Command {
 not-ready or down), mode, zxid, and any reason or warning. The command needs
 no session or whitelist entry. In a split brain, including one between an ensemble
 and its recovered successor, both leaders are reported as not ready.
-On a terminal, long reasons wrap, and details and advice follow the table.
+On a terminal, details and advice follow the table. There and in JSON, it adds
+the ID, product and version, if the server reveals them.
 
-With --ensemble, it finds and checks all members. Use this before you restart a
-member. It asks conf, or else opens a session to read /zookeeper/config. If it
+With --ensemble, it finds all members, and checks that they are ready and agree on
+the voters, groups and weights. Use this before you restart a member. It does not
+test the links between followers, which an election needs.
+It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
 A leader with leaderServes=no counts as ready. It cannot list the members, so
-pass a follower's address.
+pass a follower's address. Its list is not compared, nor is ZooKeeper 3.4's.
 A standalone server fails the check. On a terminal, the last line says how many
 voters can fail, if the members could be listed.
 
@@ -59,8 +62,12 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 				// Ctrl-C must not make servers look down.
 				all, summary = check(context.WithoutCancel(cmd.Context()), ask.Client, addrs)
 			}
+			onTerminal := terminal.Width(cmd.OutOrStdout()) > 0
+			if onTerminal || ask.json {
+				ask.Identify(cmd.Context(), all)
+			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
-			if err == nil && summary != "" && !ask.json && terminal.Width(cmd.OutOrStdout()) > 0 {
+			if err == nil && summary != "" && !ask.json && onTerminal {
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", summary)
 			}
 			output.WarnOfStandalones(cmd.ErrOrStderr(), all)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/creack/pty"
 
+	"paddock/internal/sys/buildinfo"
 	"paddock/internal/test/servertest"
 )
 
@@ -71,5 +72,19 @@ func TestStatusOfAnEnsembleEndsWithASummary(t *testing.T) {
 		servertest.Await(t, summary, func() bool {
 			return strings.HasSuffix(screenOf(t, "status", "--ensemble", e.Addr()), "\n\n"+summary+"\n")
 		})
+	}
+}
+
+func TestOnlyTerminalsGetVersionsAndIncompleteChecks(t *testing.T) {
+	t.Parallel()
+	s := servertest.Start(t, servertest.Options{})
+	for command, text := range map[string]string{"status": "paddock  " + buildinfo.Version, "doctor": "checks incomplete"} {
+		if out := screenOf(t, command, s.Addr()); !strings.Contains(out, text) {
+			t.Errorf("%s on a terminal lacks %q:\n%s", command, text, out)
+		}
+		out, err := paddock(command, s.Addr()).Output()
+		if err != nil || strings.Contains(string(out), text) {
+			t.Errorf("%s in a pipe: %v:\n%s", command, err, out)
+		}
 	}
 }

@@ -55,7 +55,7 @@ func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
 			return paddock("get", "/a", "--stat", "--from", s.ConfigFile()).Run() != nil
 		})
 		command += " --server " + s.Addr()
-		wantPast(t, s.ConfigFile(), command+" -n --max-request 1000000", 1, "*2.0 GB*--max-request 4194240, or --no-versions")
+		wantPast(t, s.ConfigFile(), command+" -n --max-request 1000000", 1, "*2.0 GB*--max-request 3000000, or --no-versions")
 		if t.Failed() { // a real run might write gigabytes
 			return
 		}

@@ -166,7 +166,7 @@ func (s *source) report(ctx context.Context, row *Server) (r usage.Report, err e
 	if words.Refused(err) {
 		row.Note = "for all figures, add tops to 4lw.commands.whitelist"
 		if s.owner != nil {
-			row.Note += ", or run top as root on that host"
+			row.Note += ", or run top as root on that host, with the admin server enabled"
 		}
 		r, _, err = s.standardReport(ctx, srvr)
 		return r, err
