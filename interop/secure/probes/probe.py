@@ -12,7 +12,9 @@ from kazoo.security import CREATOR_ALL_ACL
 
 def main(address: str, trusted: str = "", keys: str = "") -> None:
     if keys:
-        client = KazooClient(address, timeout=40, use_ssl=True, ca=trusted, certfile=keys, keyfile=keys)
+        client = KazooClient(
+            address, timeout=40, use_ssl=True, ca=trusted, certfile=keys, keyfile=keys
+        )
     else:
         client = KazooClient(address, timeout=40, sasl_options={"mechanism": "GSSAPI"})
     client.start(timeout=40)
