@@ -39,7 +39,7 @@ test the links between followers, which an election needs.
 It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
 A leader with leaderServes=no counts as ready. It cannot list the members, so
-pass a follower's address. Its list is not compared, nor is ZooKeeper 3.4's.
+pass a follower's address. Such leaders and ZooKeeper 3.4 are not compared.
 A standalone server fails the check. On a terminal, the last line says how many
 voters can fail, if the members could be listed.
 

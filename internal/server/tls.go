@@ -31,7 +31,7 @@ func (s *Server) tlsStatus() admin.TLS {
 	}
 	if s.credentials.Members.Certs != nil {
 		status.QuorumNotAfter, status.QuorumTrustNotAfter = s.credentials.Members.Certs.NotAfter(), s.credentials.Members.Certs.TrustNotAfter()
-		status.QuorumSelfTest = s.credentials.Members.Certs.SelfTest()
+		status.QuorumSelfTest = s.credentials.Members.Certs.SelfTestResult()
 	}
 	return status
 }

@@ -188,7 +188,7 @@ func (s *shell) versionHint(cmd *command, path string) string {
 
 func helpHint(cmd *command) string { return fmt.Sprintf("`%s --help` explains the command.", cmd.name) }
 
-// quote returns a path as one has to type it where the current command came from.
+// quote escapes a path for the prompt or for the system shell, whichever the current command came from.
 func (s *shell) quote(path string) string {
 	if s.fromStdin {
 		return asWord(path)

@@ -91,11 +91,11 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 	} else if !ok {
 		return hintError{badf("%s does not exist.", a.word(0)), fmt.Sprintf("Create the znode first, with `create -p %s`.", s.quote(a.word(0)))}
 	}
-	opened, err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value)
+	unprotected, err := subtree.SetQuota(ctx, s.c, path, quotaLimits[option], value)
 	if err != nil {
 		return err
 	}
-	if opened {
+	if unprotected {
 		s.warn("warning: any client can change the new quota, because copying the ACL of %s needs the admin "+
 			"permission. Protect it with `setAcl -R %s ACL`.", proto.QuotaPath, s.quote(proto.QuotaPath+path))
 	}

@@ -20,7 +20,7 @@ func (s *shell) takeValue(ctx context.Context, a *arguments) (err error) {
 	return err
 }
 
-// readInput reads the input that -i or -f names, up to the size of a request. An error calls it what.
+// readInput reads the input that -i or -f names, up to the size of a request. what names it in errors.
 func (s *shell) readInput(ctx context.Context, a *arguments, what string) (string, error) {
 	name := a.values['f']
 	switch {

@@ -39,7 +39,7 @@ type Certs interface {
 	AcceptsClient(ctx context.Context, sent []*x509.Certificate, peer net.Addr) bool
 	NotAfter() time.Time
 	TrustNotAfter() time.Time
-	SelfTest() int64
+	SelfTestResult() int64
 	Close()
 }
 

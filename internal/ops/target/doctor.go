@@ -14,7 +14,7 @@ import (
 )
 
 // Doctor points opt at the local server, for a command line that names no server. opt must have the result of Addrs.
-// It adds no file to a default address that works: the checks of the files load a second tree, and may change
+// If the default address responds, it skips the file checks, which load a second tree, and may change
 // the exit status that a script relies on.
 func (r *Resolver) Doctor(ctx context.Context, opt *doctor.Options) error {
 	opt.TLS = dial.LocalTLS(opt.TLS, localConfig())

@@ -41,7 +41,7 @@ func errNotDefault(files *past.Files, addr string) error {
 	}
 }
 
-// checkSource comes before a session writes what files have at path.
+// checkSource verifies that files belong to the connected server, before path is written to it.
 func (r *Resolver) checkSource(ctx context.Context, files *past.Files, named bool, c *zk.Client, path string) error {
 	found, err := provenance.Relate(ctx, files, provenance.OfSession(c, r.Words(ProbeTime), path))
 	if err != nil {

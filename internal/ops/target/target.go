@@ -3,21 +3,27 @@
 // Package target decides which server a command uses: its client address, admin URL and data files,
 // and the TLS settings and login for it. Commands build no clients of their own.
 //
-// A server or source on the command line always wins. Without one, a command uses:
+// An address on the command line always wins. Without one, the choice depends on what PADDOCK_SERVER lists:
 //
-//	command               PADDOCK_SERVER unset        lists a local server  lists none    method
-//	cli                   port 2181                   the variable          the variable  LoadShell
-//	status, top, handover port 2181                   the variable          the variable  Addrs
-//	doctor                port 2181, else local       that server           the variable  Doctor
-//	console               port 2181, else local       that server           the variable  Console
-//	admin                 port 8080, 2181, else local that server           an error      FindAdmin
-//	undo, restore --path  the defaults, else local    that server           an error      OpenForWrite
-//	history, diff, get    the defaults, else local    as if unset           as if unset   LocalFiles
-//	backup                the defaults, else local    as if unset           as if unset   BackupFiles
+//	command                 unset                     a local server  only other servers  method
+//	cli                     port 2181                 the variable    the variable        LoadShell
+//	status, top, handover   port 2181                 the variable    the variable        Addrs
+//	doctor                  default, else discovered  that server     the variable        Doctor
+//	console                 default, else discovered  that server     the variable        Console
+//	admin                   default, else discovered  that server     an error            FindAdmin
+//	undo, restore --path    default, else discovered  that server     an error            OpenForWrite
+//	history, diff, get      default, else discovered  as if unset     as if unset         LocalFiles
+//	backup                  default, else discovered  as if unset     as if unset         BackupFiles
 //
-// The defaults are port 2181 and the data directory of a plain "paddock server", unless they belong to different
-// servers. "Local" is the only running server that package local finds; several candidates are an error.
-// A console for other people, server, container and Apache's scripts read no variables.
+// The default is a plain "paddock server": port 2181, its admin server (usually port 8080) and its data directory.
+// If the part that a command needs is missing or belongs to another server, package local discovers the running
+// server. Several candidates are an error, except that admin takes the first one that the variable lists.
+//
+// Files are never paired with another server by default: undo and restore --path need both --from and --server or
+// neither, and console --from fails if the variable lists only other servers.
+//
+// No variables are read by server, container, Apache's scripts, or a console with --no-login, --rest-properties or
+// several ensembles.
 package target
 
 import (
@@ -48,7 +54,7 @@ type Resolver struct {
 	Kind  Kind
 
 	flags     *flag.FlagSet
-	adminAuth *string  // --auth of an Operator, which need not have a colon
+	adminAuth *string  // --auth of an Operator, which may be a bare scheme
 	variables []string // the names of those in use
 }
 
@@ -93,7 +99,7 @@ func (r *Resolver) Load() error {
 	return r.LoadAuthFile()
 }
 
-// LoadShell is Load for the shell, which never searches for a server: while its own is down, it would write to another.
+// LoadShell is Load for the shell, which skips discovery so that an outage cannot redirect its writes.
 func (r *Resolver) LoadShell() error {
 	r.Servers = cmp.Or(r.variable("server"), r.Servers)
 	return r.Load()

@@ -82,8 +82,8 @@ const (
 	willBeRefused = 2
 )
 
-// SelfTest returns the result of the handshake self-test of the certificates in use, or 0 if it has not failed.
-func (s *Source) SelfTest() int64 { return s.selfTest.Load() }
+// SelfTestResult returns the result of the handshake self-test of the certificates in use, or 0 if it has not failed.
+func (s *Source) SelfTestResult() int64 { return s.selfTest.Load() }
 
 // warnOfProblems runs here and not in Load, so that slow DNS does not hold up a start.
 func (w *watcher) warnOfProblems(ctx context.Context) {

@@ -38,7 +38,7 @@ type Source struct {
 	revocation revocation
 	stores     atomic.Pointer[storeSet]
 	used       inUse
-	selfTest   atomic.Int64 // see SelfTest
+	selfTest   atomic.Int64 // see SelfTestResult
 	warned     sync.Map     // the certificates of whose end the log has warned today
 
 	stop    context.CancelFunc

@@ -225,7 +225,7 @@ func (f File) write(replace bool) error {
 	if err != nil {
 		return err
 	}
-	// Unlike userdir.Writer, this also keeps root's key from the user who owns the directory.
+	// Unlike userdir.Writer, this leaves root's key owned by root even in another user's directory.
 	if owner := userdir.Owner(f.Path); owner != userdir.Owner(path) {
 		err = out.Chown(owner.UID, owner.GID)
 	}

@@ -40,7 +40,7 @@ func (n *node) gone() *quorum.Config {
 	return c
 }
 
-// entries returns the lines at which the election port dials a member, a server that is gone, or a joiner.
+// entries returns the server.N entries to dial for a member, a server that is gone, or a joiner.
 func (n *node) entries(sid int64) []quorum.Member {
 	if members := n.view.lookup(sid); len(members) > 0 {
 		return members

@@ -14,7 +14,8 @@ const (
 	adviceMembers = "First resolve any finding about different lineages (cluster IDs). " +
 		"Give all servers the same server.N lines, apart from each one's own address behind NAT, " +
 		"and restart them one at a time. " +
-		"To avoid a split brain, add fewer voters in each round than a majority of the new list, or remove only one."
+		"To limit the risk of split brain, each round should remove one voter, " +
+		"or add too few to form a majority by themselves."
 	adviceOwnAddress = "This is normal behind NAT, where a server listens at one address and is reached at another. " +
 		"Otherwise, give all servers the same server.N lines."
 )

@@ -24,8 +24,8 @@ type Plan struct {
 	MaxZnodes         int  // in a transaction; 0 is no limit
 	CountTransactions bool // Apply reports these, and not the changes
 
-	// MaxOverhead, if not 0, is a lower limit that a transaction may exceed only by one znode's value, or by all
-	// values if it is the whole plan. A server needs about 2 KB for each operation of a multi, however small.
+	// MaxOverhead, if not 0, caps the size of a transaction without one znode's value, or without all
+	// values if the plan is atomic. A server needs about 2 KB for each operation of a multi, however small.
 	MaxOverhead int
 
 	// Resumable leaves the session's credentials in the ACLs of new znodes if the plan stops,

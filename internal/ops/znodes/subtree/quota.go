@@ -76,7 +76,7 @@ func ChangeLimit(ctx context.Context, c *zk.Client, path string, limit Limit, va
 // SetQuota changes one limit of a quota, or makes the quota. It refuses a path with a quota above
 // or below it, because only one may apply to a znode. A new quota gets the ACL of /zookeeper/quota.
 // If the session cannot read all of that ACL, the quota is open to all, and SetQuota reports that.
-func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value int64) (opened bool, err error) {
+func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value int64) (unprotected bool, err error) {
 	if err := checkOnlyQuota(ctx, c, path); err != nil {
 		return false, err
 	}
@@ -86,13 +86,13 @@ func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value
 	list, _, err := c.GetACL(ctx, proto.QuotaPath)
 	switch {
 	case errors.Is(err, zk.ErrNoAuth), slices.ContainsFunc(list, masked): // a copy would lock its owners out
-		opened = !isOpen(list)
+		unprotected = !isOpen(list)
 		list = zk.OpenACL
 	case err != nil:
 		return false, err
 	}
 	unlimited := tree.Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
-	return opened, createQuota(ctx, c, path, withLimit(unlimited, limit, value), list)
+	return unprotected, createQuota(ctx, c, path, withLimit(unlimited, limit, value), list)
 }
 
 func createQuota(ctx context.Context, c *zk.Client, path string, limits []byte, list []zk.ACL) error {

@@ -114,7 +114,7 @@ func (s *lineSplitter) split(data []byte, atEOF bool) (advance int, line []byte,
 	}
 	line, rest := data[:end], data[end:]
 	unfinished := !atEOF && (len(rest) == 0 || string(rest) == "\r")
-	if len(data) == 0 || unfinished && !isForeign(line) {
+	if len(data) == 0 || unfinished && !hasInvalidPrefix(line) {
 		s.searched = end
 		return 0, nil, nil
 	}
@@ -125,8 +125,8 @@ func (s *lineSplitter) split(data []byte, atEOF bool) (advance int, line []byte,
 	return min(end+1, len(data)), line, nil
 }
 
-// isForeign reports whether a line that starts like this is invalid, so that there is no need to read the rest.
-func isForeign(start []byte) bool {
+// hasInvalidPrefix reports whether a line that starts like this is invalid, whatever follows.
+func hasInvalidPrefix(start []byte) bool {
 	first, _ := utf8.DecodeRune(start)
 	return utf8.FullRune(start) && !unicode.IsSpace(first) && !strings.ContainsRune("/-#", first)
 }
