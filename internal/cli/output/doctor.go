@@ -47,11 +47,12 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 		line("%s [%s] %s: %s", f.Level, f.Check, f.Server, f.Problem)
 		line("    %s", f.Advice)
 	}
+	width := terminal.Width(w)
 	for _, text := range byReason(r.Unchecked) {
-		line("not checked %s", text)
+		fmt.Fprintln(out, hangingIndent("not checked ", Printable(text), width))
 	}
 	summary := shown.Summary()
-	if terminal.Width(w) > 0 { // scripts read the plain summary
+	if width > 0 { // scripts read the plain summary
 		summary += incompleteChecks(r.Unchecked)
 	}
 	line("%s", summary)

@@ -78,8 +78,8 @@ func (w *watcher) start() (err error) {
 
 // The results of a failed self-test. A metric exports these values.
 const (
-	mayBeRefused  = 1 // depending on the peers' trust stores, DNS or revocation checks
-	willBeRefused = 2
+	MayBeRefused  = 1 // depending on the peers' trust stores, DNS or revocation checks
+	WillBeRefused = 2
 )
 
 // SelfTestResult returns the result of the handshake self-test of the certificates in use, or 0 if it has not failed.
@@ -89,9 +89,9 @@ func (s *Source) SelfTestResult() int64 { return s.selfTest.Load() }
 func (w *watcher) warnOfProblems(ctx context.Context) {
 	var result int64
 	for _, p := range w.rehearse(ctx) {
-		result = max(result, mayBeRefused)
+		result = max(result, MayBeRefused)
 		if p.Certain {
-			result = willBeRefused
+			result = WillBeRefused
 		}
 		if ctx.Err() == nil {
 			w.log.Warn("the TLS handshake self-test failed", "err", p.Text, "advice", p.Advice)

@@ -32,6 +32,10 @@ func (e *exam) checkCertificates(s *server) {
 	if s.cfg == nil && (!s.Paddock || s.metrics == nil) {
 		e.unchecked(s, needsConfig, "certificates")
 	}
+	if s.cfg == nil && s.metrics["paddock_quorum_certificate_self_test"] == certs.WillBeRefused {
+		e.find(failure, "certificates", s, "the other members will refuse the certificate in use on the quorum port").
+			advise("See the server's log for the reason, and replace the certificate before you restart any member.")
+	}
 	for _, kind := range []string{"client", "quorum"} {
 		if seconds, ok := s.metrics["paddock_"+kind+"_certificate_seconds_left"]; ok {
 			e.checkEnd(s, failure, adviceRenew, "the certificate in use on the "+kind+" port", time.Unix(e.now().Unix()+int64(seconds), 0))

@@ -151,6 +151,8 @@ func (e *exam) checkServer(s *server) {
 		e.checkMetrics(s)
 		e.checkMemory(s)
 		e.checkClients(s)
+	} else if s.addr != "" {
+		e.unchecked(s, "these checks need the server to be serving", s.liveChecks()...)
 	}
 }
 

@@ -31,7 +31,7 @@ func (e *exam) checkJavaOptions(s *server) {
 		e.unchecked(s, reason, "config")
 	}
 	for _, source := range jvm.unread {
-		const advice = ": run the doctor as that server's user, or check that those -D options are in java.env"
+		const advice = ": check that those -D options are in java.env, or run the doctor as a user who can read them"
 		e.unchecked(s, "cannot read Apache ZooKeeper's Java options from "+source+advice, "config")
 	}
 	for _, name := range s.cfg.UnsupportedOptions(jvm.options) {

@@ -53,7 +53,7 @@ func (e *exam) checkState(s *server) {
 	case s.addr == "":
 		const reason = "the server has no plain client port: pass --tls-truststore, " +
 			"and --tls-keystore if it requires a client certificate"
-		e.unchecked(s, reason, "memory", "clock", "watches", "connections", "limits", "library", "server")
+		e.unchecked(s, reason, append(s.liveChecks(), "server")...)
 	case !s.up && e.hasError(s, "config", "myid", "addresses", "ports", "disk", "logs", "certificates"): // that is the cause
 	case !s.up && s.members() == nil && e.hasError(s, "members"): // likewise; see checkShrunkList
 	case s.tlsError() != nil:
@@ -123,6 +123,15 @@ var checksOfWord = map[string]string{
 
 // ensembleChecks need no word from a single server.
 var ensembleChecks = []string{"myid", "addresses", "members", "peers", "lineage", "digests", "epochs", "limits"}
+
+// liveChecks returns the checks that are incomplete without responses from a serving server.
+func (s *server) liveChecks() []string {
+	checks := []string{"memory", "clock", "watches", "connections", "limits", "library"}
+	if s.cfg == nil {
+		return append([]string{"myid", "addresses", "members", "peers", "digests", "maxbuffer"}, checks...)
+	}
+	return checks
+}
 
 func (e *exam) reportFailedWords(s *server) {
 	var unlisted, checks []string

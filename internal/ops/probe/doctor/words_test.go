@@ -43,6 +43,7 @@ func TestAnswersOfApache(t *testing.T) {
 		{"files", "mntr", "\t67", "\t19000", "warning connections .* 19000 open files"},
 		{"follower lost", "mntr", "followers\t2", "followers\t1", "error peers .* 2 of the 3"},
 		{"mismatch", "mntr", "mismatches_count\t0", "mismatches_count\t4", "error digests .* after 4 transactions"},
+		{"refused certificate", "mntr", "\n", "\nzk_paddock_quorum_certificate_self_test\t2\n", "error certificates .* will refuse"},
 		{"too many to list", "wchs", "1 paths\nTotal watches:1", "300000 paths\nTotal watches:300000", "warning watches .* 300000 paths"},
 		{"IPv6", "cons", "\n", strings.Repeat("\n /[0:0:0:0:0:0:0:1]:5[1](sid=0x1)\n", 50), `warning connections .* \[::1\] may leak`},
 	} {
@@ -52,6 +53,11 @@ func TestAnswersOfApache(t *testing.T) {
 			answering(t, answers).finds("zk2:2181", tt.want)
 		})
 	}
+}
+
+func TestChecksThatNeedAServingServerAreListed(t *testing.T) {
+	c := answering(t, map[string]string{"srvr": "This ZooKeeper instance is not currently serving requests\n"})
+	has(t, c.finds("zk2:2181", "error server"), `not checked \[myid, .*digests, .*watches, .* need the server to be serving`)
 }
 
 // A leader that has proposed more than the default limit has a higher one.

@@ -25,7 +25,11 @@ func Check(ctx context.Context, c words.Client, addrs []string) (rows []words.St
 		advice := "pass an ensemble member that is serving clients"
 		isServingMember := func(s words.Status) bool { return s.State == words.Ready && s.Mode != "standalone" }
 		if slices.ContainsFunc(rows, isServingMember) {
-			advice = "add conf to 4lw.commands.whitelist. If all members run ZooKeeper 3.4, omit --ensemble"
+			advice = "add conf to 4lw.commands.whitelist"
+		}
+		hasID := func(m Member) bool { return m.ID != "" }
+		if config == nil && slices.ContainsFunc(list, hasID) { // only 3.4 reports an ID without a list
+			advice = "pass a member that is newer than ZooKeeper 3.4, or omit --ensemble"
 		}
 		return append(rows, unknown("*", "cannot list the members: "+advice)), ""
 	}

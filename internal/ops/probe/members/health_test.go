@@ -135,6 +135,11 @@ func TestAdviceForMembersThatAreNotFound(t *testing.T) {
 	if !strings.Contains(rows[1].Reason, "was inferred") || !strings.Contains(rows[2].Reason, "above 255 needs conf") {
 		t.Errorf("%+v", rows)
 	}
+	servers["a:1"] = apache{1, "leader", release34}
+	rows, _ = Check(t.Context(), c, []string{"a:1"})
+	if !strings.Contains(rows[1].Reason, "omit --ensemble") {
+		t.Errorf("with only ZooKeeper 3.4: %+v", rows)
+	}
 }
 
 func TestCheckRealServers(t *testing.T) {
