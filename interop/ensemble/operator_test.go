@@ -43,6 +43,7 @@ type runbookStep struct {
 var (
 	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
 	keptData     = regexp.MustCompile(`keeps the replaced data for a day in (.+)`)
+	authFile     = regexp.MustCompile(`--auth-file (\w+)\.auth`)
 	promptLine   = regexp.MustCompile(`^([\w,]+)\$ (.*)`)
 )
 
@@ -124,7 +125,7 @@ func (o *operator) localize(h *host, text string) string {
 		"paddock cli ", program + " cli -server " + server + " ",
 		"paddock ", program + " ",
 		"localhost:2181", server,
-		"PASSWORD", "secret",
+		"--auth-file ", "--auth-file " + h.file("") + "/",
 		"/etc/zookeeper/zoo.cfg", h.file("zoo.cfg"),
 		"/var/lib/kafka", h.file("topics"),
 		"/var/lib/clickhouse", h.file("clickhouse"),
@@ -142,6 +143,9 @@ func (o *operator) localize(h *host, text string) string {
 // run runs a shell command, answers its questions, and returns the output. The command must succeed.
 func (o *operator) run(h *host, command string) string {
 	o.t.Helper()
+	if m := authFile.FindStringSubmatch(command); m != nil {
+		must(o.t, os.WriteFile(h.file(m[1]+".auth"), []byte("digest:"+m[1]+":secret\n"), 0o600))
+	}
 	cmd := o.commandOn(h, "bash", "-e", "-o", "pipefail", "-c", o.localize(h, command))
 	cmd.Env = append(cmd.Env, "ZOOCFGDIR="+h.file(""), "HOME="+h.file("")) // undo finds the host's server
 	input, err := cmd.StdinPipe()

@@ -88,6 +88,7 @@ func findHolder(d *drill, heading string) {
 func holdLeak(d *drill, heading string) {
 	c := d.startBilling()
 	must(d.t, d.addJobs(c, "/billing/jobs", 1200))
+	d.logIn(billing, "paddock cli")
 	d.follow(heading)
 	must(d.t, d.addJobs(c, "/billing", 900))
 	if err := d.addJobs(c, "/billing", 300); !errors.Is(err, zk.ErrQuotaExceeded) {

@@ -103,6 +103,16 @@ func (d *drill) nowIs(printed string) {
 	testutil.Await(d.t, "the next millisecond", func() bool { return time.Since(now) > time.Millisecond })
 }
 
+// logIn adds a team's login to the printed commands, after these words. The pages ask for that in their text.
+func (d *drill) logIn(team, words string) {
+	if d.inImage { // the containers cannot read the test's files
+		d.values[words] = words + " --auth digest:" + team
+		return
+	}
+	must(d.t, d.shell.take(step{file: "team.auth", text: "digest:" + team}, false))
+	d.values[words] = words + " --auth-file team.auth"
+}
+
 // follow plays the commands of a case as the page prints them.
 func (d *drill) follow(heading string) {
 	d.t.Helper()

@@ -147,7 +147,11 @@ func (s *shell) take(st step, mayFail bool) error {
 	case st.file != "":
 		name := filepath.Join(s.dir, st.file)
 		must(s.t, os.MkdirAll(filepath.Dir(name), 0o755))
-		return os.WriteFile(name, []byte(s.withFreePorts(st.text)+"\n"), 0o644)
+		mode := os.FileMode(0o644)
+		if filepath.Ext(name) == ".auth" {
+			mode = 0o600
+		}
+		return os.WriteFile(name, []byte(s.withFreePorts(st.text)+"\n"), mode)
 	case slices.ContainsFunc(strings.Fields(st.needs), missing):
 		s.t.Logf("line %d is not run: it needs %s", st.line, st.needs)
 		return nil

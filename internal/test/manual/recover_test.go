@@ -162,6 +162,7 @@ func (d *drill) deleteConfig() string {
 
 func deleteZnodes(d *drill, heading string) {
 	d.startHosts()
+	d.logIn(teams[0], "/config -i")
 	d.values["0x100000a3f2c0007"] = d.deleteConfig()
 	d.followWhileWriting(heading)
 	d.do(checkConfig)
@@ -169,6 +170,7 @@ func deleteZnodes(d *drill, heading string) {
 
 func openSubtree(d *drill, heading string) {
 	d.startHosts()
+	d.logIn(teams[0], "/config -i")
 	d.do(createConfig)
 	d.do(cli + "setAcl -R /config world:anyone:cdrwa\n" + cli + "set /config/db later")
 	d.write()
@@ -178,6 +180,7 @@ func openSubtree(d *drill, heading string) {
 
 func spoilSubtree(d *drill, heading string) {
 	d.startHosts()
+	d.logIn(teams[0], "/config -i")
 	d.do(createConfig)
 	d.write()
 	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra new auth::cdrwa\n…")
