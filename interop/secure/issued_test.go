@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -71,10 +72,10 @@ func TestIssuedCertificatesInAMixedEnsemble(t *testing.T) {
 	}
 	e.Start()
 	e.Leader()
-	settings := file(t, "client.properties", properties{
-		"client.secure": "true", "clientCnxnSocket": nettySocket,
-		"ssl.keyStore.location": shop, "ssl.trustStore.location": serverCA,
-	}.lines("zookeeper."))
+	page, err := os.ReadFile("../../docs/operate/production.md")
+	must(t, err)
+	printed := regexp.MustCompile(`(?m)(^zookeeper\..*\n)+`).Find(page)
+	settings := file(t, "client.properties", strings.ReplaceAll(string(printed), "/etc/shop", dir))
 	for which, s := range map[string]*servertest.Server{sut: e.Server(1), reference: e.Server(2)} {
 		t.Run("kazoo/"+which, func(t *testing.T) {
 			expect(t, "x509:CN=shop", "/usr/bin/python3", "probes/probe.py", s.SecureAddr(), serverCA, shop)

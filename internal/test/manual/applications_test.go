@@ -33,10 +33,12 @@ var billing = teams[1]
 func (d *drill) startBilling() *zk.Client {
 	d.startHosts()
 	d.write()
-	c := servertest.Connect(d.t, d.address(3))
+	admin := servertest.Connect(d.t, d.address(3), d.as("admin")...)
+	defer admin.Close()
+	c := servertest.Connect(d.t, d.address(3), d.as("shop")...)
 	must(d.t, c.AddAuth(d.t.Context(), acl.Digest, []byte(billing)))
 	for _, path := range []string{"/billing", "/billing/jobs"} {
-		_, err := c.Create(d.t.Context(), path, nil, closedBy(billing), 0)
+		_, err := admin.Create(d.t.Context(), path, nil, closedBy(billing), 0)
 		must(d.t, err)
 	}
 	return c
@@ -98,12 +100,12 @@ func holdLeak(d *drill, heading string) {
 
 func endWatcher(d *drill, heading string) {
 	c := d.startBilling()
-	_, err := c.Create(d.t.Context(), "/watcher", nil, closedBy(billing), zk.Ephemeral)
+	_, err := c.Create(d.t.Context(), "/billing/watcher", nil, closedBy(billing), zk.Ephemeral)
 	must(d.t, err)
 	d.values["0x100000a3f2c0001"] = c.SessionID().String()
 	d.do("zk1$ paddock cli sync /\n…")
 	d.follow(heading)
-	d.do("zk1$ paddock cli stat /watcher\nNode does not exist…\n$ echo $?\n1")
+	d.do("zk1$ paddock cli stat /billing/watcher\nNode does not exist…\n$ echo $?\n1")
 }
 
 func shutHostOut(d *drill, heading string) {
@@ -119,7 +121,7 @@ func shutHostOut(d *drill, heading string) {
 	ctx, cancel := context.WithTimeout(d.t.Context(), testutil.Patience)
 	defer cancel()
 	for _, host := range d.hosts {
-		if c, err := zk.Connect(ctx, d.address(host), zk.WithConnectRounds(1)); err == nil {
+		if c, err := zk.Connect(ctx, d.address(host), d.as("shop", zk.WithConnectRounds(1))...); err == nil {
 			c.Close()
 			d.t.Errorf("zk%d admits the host", host)
 		}

@@ -25,9 +25,14 @@ var asides = map[string]func(d *drill){
 	"the whitelist of the manual":  useWhitelist,
 	"restore --path from old":      bringForwardFromWipedServer,
 	"restore --dry-run":            dryRunRestore,
+	"upgrade":                      upgrade,
+	"renewal":                      renewCertificates,
+	"a leaked key":                 replaceCAs,
+	"a plaintext port":             openPlaintextPort,
+	"a high sequence counter":      undoHighCounter,
 }
 
-const asShop = " --from /etc/zookeeper/zoo.cfg --server localhost:2181 --auth digest:shop:PASSWORD\n"
+const onThisHost = " --from /etc/zookeeper/zoo.cfg --server localhost:2181\n"
 
 // spoilConfig changes a value and adds a znode after the time that BEFORE stands for.
 func (d *drill) spoilConfig() {
@@ -36,23 +41,49 @@ func (d *drill) spoilConfig() {
 	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra new auth::cdrwa\n…")
 }
 
-const checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/db\nright"
+var checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/db\nright"
 
 func undoValues(d *drill) {
 	d.spoilConfig()
-	d.do("zk1$ paddock undo /config --values --since BEFORE" + asShop + "…\n" + checkKeptConfig)
+	d.do("zk1$ paddock undo /config --values --since BEFORE" + onThisHost + "…\n" + checkKeptConfig)
 }
 
 func undoOneSession(d *drill) {
 	d.values["SESSION"] = d.deleteConfig()
 	d.do("zk1$ paddock history /config --session SESSION --from /etc/zookeeper/zoo.cfg\n" +
 		"… op=delete path=/config/db …\n… op=delete path=/config …")
-	d.do("zk1$ paddock undo /config --since 1h --session SESSION" + asShop + "2 created, …\n" + checkConfig)
+	d.do("zk1$ paddock undo /config --since 1h --session SESSION" + onThisHost + "2 created, …\n" + checkConfig)
+}
+
+// undoHighCounter checks that the superuser's certificate counts as a login.
+func undoHighCounter(d *drill) {
+	d.do(createConfig)
+	must(d.t, d.addJobs(servertest.Connect(d.t, d.address(1), d.as("admin")...), "/config", 8000))
+	d.do("$ paddock cli ls /config | grep -o 'job-[0-9]*' | sed 's,^,delete /config/,' | paddock cli multi -i\n…")
+	d.nowIs("BEFORE")
+	d.do("$ paddock cli deleteall /config\n$ paddock undo /config --since BEFORE\n…\n" +
+		"$ paddock cli create -s /config/job-\nCreated /config/job-00000080…")
+}
+
+// upgrade runs the commands in the steps of docs/install.md. The stage upgrade tests the change of binaries.
+func upgrade(d *drill) {
+	steps := casesOfPage(d.t, "docs/install.md")["Upgrade"]
+	command := func(start string) string {
+		m := regexp.MustCompile("`(" + start + " [^`]+)`").FindStringSubmatch(steps)
+		if m == nil {
+			d.t.Fatalf("the upgrade has no %s", start)
+		}
+		return m[1]
+	}
+	w := d.startWriter()
+	d.do("zk1$ " + command("paddock backup") + "\nbackup=full …")
+	d.do("zk1,zk3,zk2$ " + command("systemctl") + " && " + command("paddock status") + "\n…")
+	d.awaitWrites(w)
 }
 
 func keepNewZnodes(d *drill) {
 	d.spoilConfig()
-	d.do("zk1$ paddock restore --path /config --keep-new --at BEFORE" + asShop + "…\n" + checkKeptConfig)
+	d.do("zk1$ paddock restore --path /config --keep-new --at BEFORE" + onThisHost + "…\n" + checkKeptConfig)
 }
 
 func dryRunRestore(d *drill) {
@@ -86,8 +117,8 @@ func bringForwardFromWipedServer(d *drill) {
 	d.do("zk1,zk2,zk3$ systemctl stop paddock\n" +
 		"zk1,zk2,zk3$ mv -T /var/lib/paddock/version-2 /var/lib/paddock/old")
 	d.follow("Restore the cluster from a backup")
-	d.do("zk1$ paddock restore --path /config --from /var/lib/paddock/old --server localhost:2181 " +
-		"--auth digest:shop:PASSWORD\n…\n2 created, …\n" + checkConfig)
+	d.do("zk1$ paddock restore --path /config --from /var/lib/paddock/old --server localhost:2181\n" +
+		"…\n2 created, …\n" + checkConfig)
 }
 
 // handOverBeforeRestore relies on the election: of two members with the same data, the higher id wins.
@@ -122,15 +153,16 @@ func useWhitelist(d *drill) {
 		}
 	}
 	const servers = "zk1.example.com:2181,zk2.example.com:2181,zk3.example.com:2181"
-	holder := servertest.Connect(d.t, d.address(3))
+	holder := servertest.Connect(d.t, d.address(3), d.as("admin")...)
 	_, err := holder.Create(d.t.Context(), "/job", nil, zk.OpenACL, 0)
 	must(d.t, err)
 	_, err = holder.Create(d.t.Context(), "/job/lock-", nil, zk.OpenACL, zk.Ephemeral|zk.Sequential)
 	must(d.t, err)
-	d.do("$ paddock cli sync /\n…\n$ paddock console --server " + servers + " --listen 127.0.0.1:9998 &\n…http…\n…")
+	d.do("$ paddock cli sync /\n…\n$ paddock console --server " + servers + " --listen 127.0.0.1:9998 &\n…\n…?token=…\n…")
+	token := regexp.MustCompile(`token=([\w-]+)`).FindStringSubmatch(d.shell.output())[1]
 	answers := map[string]string{}
 	for _, route := range []string{"locks?path=/job", "ensemble", "load", "doctor"} {
-		answers[route] = d.askConsole(route)
+		answers[route] = d.askConsole(route, token)
 	}
 	// The doctor's status does not matter, because a busy machine gives it findings.
 	d.shell.run(d.onHost(1, "paddock doctor /etc/zookeeper/zoo.cfg"))
@@ -147,9 +179,12 @@ func useWhitelist(d *drill) {
 }
 
 // askConsole returns an answer of the console's API. The route load is paddock top without the owner's rights.
-func (d *drill) askConsole(route string) (body string) {
+func (d *drill) askConsole(route, token string) (body string) {
+	req, err := http.NewRequest("GET", d.shell.withFreePorts("http://127.0.0.1:9998/api/v1/")+route, nil)
+	must(d.t, err)
+	req.Header.Set("Authorization", "Bearer "+token)
 	testutil.Await(d.t, "the console's "+route, func() bool {
-		res, err := http.Get(d.shell.withFreePorts("http://127.0.0.1:9998/api/v1/") + route)
+		res, err := http.DefaultClient.Do(req)
 		if err != nil {
 			return false
 		}

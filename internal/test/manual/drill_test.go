@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/test/storetest"
 	"paddock/internal/test/testutil"
+	"paddock/zk/certs"
 )
 
 // A drill plays cases of the pages with remedies. One shell is all of its hosts: see testdata/hosts.sh.
@@ -29,6 +30,7 @@ type drill struct {
 	values  map[string]string // for a zxid, session or time that the page prints, the one of this run
 	played  []string          // the headings of the cases
 	writers []*writer
+	keys    map[string]*certs.Stores // by client name; nil on an open cluster
 
 	settings  string     // further lines for every zoo.cfg
 	afterStep func(step) // if not nil, follow calls it after each printed command
@@ -59,18 +61,32 @@ func (d *drill) run(heading string, play func(d *drill, heading string)) {
 	d.write()
 }
 
+// tlsSetting matches the lines of the printed zoo.cfg that an open cluster lacks.
+var tlsSetting = regexp.MustCompile(`(?m)^(ssl|client\.certReload|X509).*\n`)
+
 // configure gives hosts the zoo.cfg of docs/operate/production.md with further lines, and their myid.
 func (d *drill) configure(lines string, hosts ...int) {
+	// Without quick failover, a stall of the machine costs no leader.
+	text := d.printedFile("zoo.cfg") + "\nsecureClientPortAddress=localhost\nadmin.serverAddress=localhost" +
+		"\nmetricsProvider.httpHost=localhost\nquickFailover=false\nforceSync=no\npreAllocSize=0\n" + d.settings + lines
+	if !d.secured() {
+		text = strings.ReplaceAll(tlsSetting.ReplaceAllString(text, ""), "secureClientPort", "clientPort")
+	}
+	for _, host := range hosts {
+		d.save(host, "etc/zoo.cfg", text)
+		d.save(host, "data/myid", fmt.Sprint(host))
+	}
+}
+
+// printedFile returns a file of docs/operate/production.md.
+func (d *drill) printedFile(name string) string {
 	steps, err := parse(read(d.t, productionPage))
 	must(d.t, err)
-	printed := steps[slices.IndexFunc(steps, func(st step) bool { return st.file == "zoo.cfg" })].text
-	for _, host := range hosts {
-		// Without quick failover, a stall of the machine costs no leader.
-		text := printed + "\nclientPortAddress=localhost\nadmin.serverAddress=localhost\nmetricsProvider.httpHost=localhost" +
-			"\nquickFailover=false\nforceSync=no\npreAllocSize=0\n" + d.settings + lines
-		must(d.t, d.shell.take(step{file: fmt.Sprintf("zk%d/etc/zoo.cfg", host), text: d.onHost(host, text)}, false))
-		must(d.t, d.shell.take(step{file: fmt.Sprintf("zk%d/data/myid", host), text: fmt.Sprint(host)}, false))
-	}
+	return steps[slices.IndexFunc(steps, func(st step) bool { return st.file == name })].text
+}
+
+func (d *drill) save(host int, name, text string) {
+	must(d.t, d.shell.take(step{file: fmt.Sprintf("zk%d/%s", host, name), text: d.onHost(host, text)}, false))
 }
 
 // startHosts starts the ensemble of docs/operate/production.md in an order that makes zk2 the leader.
@@ -84,6 +100,7 @@ func (d *drill) startHosts() {
 zk2$ paddock status --wait 1m
 …  ready  leader  …
 zk3$ systemctl start paddock`)
+	d.closeACLs()
 }
 
 // backUp runs the line for cron of docs/operate/production.md on zk1.
@@ -92,7 +109,11 @@ func (d *drill) backUp() {
 	if line == nil {
 		d.t.Fatalf("%s has no line for cron", productionPage)
 	}
-	d.do("zk1$ " + line[1] + "\n…")
+	command := line[1]
+	if !d.secured() {
+		command, _, _ = strings.Cut(command, " --tls-")
+	}
+	d.do("zk1$ sudo -u zookeeper " + command + "\n…")
 }
 
 // nowIs makes a time that the page prints stand for this instant. Earlier writes are not after
@@ -105,6 +126,9 @@ func (d *drill) nowIs(printed string) {
 
 // logIn adds a team's login to the printed commands, after these words. The pages ask for that in their text.
 func (d *drill) logIn(team, words string) {
+	if d.secured() { // the operator is the superuser
+		return
+	}
 	if d.inImage { // the containers cannot read the test's files
 		d.values[words] = words + " --auth digest:" + team
 		return
@@ -131,14 +155,19 @@ func (d *drill) play(name, text string, afterStep func(step)) {
 	steps, err := parse(text)
 	must(d.t, err)
 	for i, st := range steps {
-		mayFail := showsStatus(steps, i) || runsDoctor(st) // a busy machine causes warnings
-		for host := range strings.SplitSeq(cmp.Or(st.hosts, "zk1"), ",") {
-			if err := d.take(int(host[2]-'0'), st, mayFail); err != nil {
-				d.t.Fatalf("%s, on %s, %v", name, host, err)
-			}
-		}
+		d.takeOnHosts(name, st, showsStatus(steps, i))
 		if afterStep != nil {
 			afterStep(st)
+		}
+	}
+}
+
+func (d *drill) takeOnHosts(name string, st step, mayFail bool) {
+	d.t.Helper()
+	mayFail = mayFail || runsDoctor(st) // a busy machine causes warnings
+	for host := range strings.SplitSeq(cmp.Or(st.hosts, "zk1"), ",") {
+		if err := d.take(int(host[2]-'0'), st, mayFail); err != nil {
+			d.t.Fatalf("%s, on %s, %v", name, host, err)
 		}
 	}
 }
@@ -159,10 +188,13 @@ func (d *drill) take(host int, st step, mayFail bool) error {
 		}
 	}
 	st.output = strings.Replace(st.output, unknown, printedZxid.ReplaceAllString(unknown, "0x…"), 1)
-	if localStatus.MatchString(st.text) {
+	if d.secured() {
+		d.shell.profile = fmt.Sprintf(". %q/zk%d/bashrc", d.shell.dir, host)
+	} else if localStatus.MatchString(st.text) {
 		st.text += " localhost:2181"
 	}
 	switch {
+	case d.secured(): // the variables select the host's server
 	case d.inImage && st.hosts != "":
 		st.text = fmt.Sprintf("docker compose exec zoo%d %s", host, st.text)
 	case strings.HasPrefix(st.text, "paddock admin ") && !strings.Contains(st.text, "--admin"):

@@ -54,7 +54,7 @@ func TestNoPageIsOverlooked(t *testing.T) {
 var (
 	// timedPages cannot outlast a stall of the machine. An ensemble would replace its leader in the
 	// middle of an example, and top would find no requests in its interval.
-	timedPages = []string{"docs/operate/ensembles.md", "docs/operate/production.md", "docs/operate/top.md", "docs/security/security.md"}
+	timedPages = []string{"docs/operate/ensembles.md", "docs/operate/top.md"}
 
 	// buildingPages compile programs of their own.
 	buildingPages = []string{"docs/develop/clients.md", "docs/develop/zktest.md", "docs/security/schemes.md"}
@@ -63,7 +63,8 @@ var (
 // The examples run the program, so they use real sockets, files and time.
 func TestExamples(t *testing.T) {
 	bin := buildProgram(t)
-	elsewhere := slices.Concat(defaultPages, timedPages, buildingPages, []string{recoverPage, containersPage, applicationsPage})
+	drilled := []string{productionPage, recoverPage, containersPage, applicationsPage}
+	elsewhere := slices.Concat(defaultPages, timedPages, buildingPages, drilled)
 	followPages(t, bin, slices.DeleteFunc(pagesWithExamples(t), func(page string) bool { return slices.Contains(elsewhere, page) }))
 	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })
 }

@@ -16,6 +16,7 @@
 //     member with a writer's acknowledged writes. It also plays docs/operate/recover-containers.md.
 //   - TestRemedies does the same for docs/operate/applications.md, and for each row of
 //     docs/operate/troubleshooting.md, whose commands are in testdata/troubleshooting.txt.
+//     Its hosts have the certificates, variables and ACLs of docs/operate/production.md, as do those of TestRunbook.
 package manual
 
 import (

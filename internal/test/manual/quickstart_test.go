@@ -48,13 +48,19 @@ func TestChinesePage(t *testing.T) {
 }
 
 func TestChinesePageHasTheProductionConfiguration(t *testing.T) {
-	block := regexp.MustCompile("(?m)^```properties\n[^`]*^server[.]1=[^`]*")
-	english, chinese := block.FindString(read(t, "docs/operate/production.md")), block.FindString(read(t, chinesePage))
-	if chinese != english {
-		t.Errorf("the Chinese page has\n%s\nwant\n%s", chinese, english)
+	english := read(t, productionPage)
+	block := regexp.MustCompile("not run: TestProduction .*\n(```[^`]+```)")
+	blocks := block.FindAllStringSubmatch(read(t, chinesePage), -1)
+	if len(blocks) == 0 {
+		t.Error("the Chinese page has no production setup")
+	}
+	for _, m := range blocks {
+		if !strings.Contains(english, m[1]) {
+			t.Errorf("only the Chinese page has\n%s", m[1])
+		}
 	}
 	if !strings.Contains(english, "\nadmin.operatorsOnly=true\n") {
-		t.Errorf("the production configuration leaves the admin server open:\n%s", english)
+		t.Error("the production configuration leaves the admin server open")
 	}
 }
 

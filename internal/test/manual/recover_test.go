@@ -124,9 +124,11 @@ func TestRecoveries(t *testing.T) {
 	}
 }
 
-const (
+var (
+	// shopACL excludes the certificate that created a znode, unlike auth::cdrwa.
+	shopACL      = "digest:" + closedBy(teams[0])[0].ID + ":cdrwa"
 	cli          = "zk1$ paddock cli -server localhost:2181 -auth digest:shop:PASSWORD "
-	createConfig = cli + "create /config all auth::cdrwa\n…\n" + cli + "create /config/db right auth::cdrwa\n…"
+	createConfig = cli + "create /config all " + shopACL + "\n…\n" + cli + "create /config/db right " + shopACL + "\n…"
 	checkConfig  = cli + "ls /config\n[db]\n" + cli + "get /config/db\nright"
 )
 
@@ -272,6 +274,7 @@ func crashSite(d *drill, newer, older int) *writer {
 	d.hosts = []int{1, 2, 3, 4, 5}
 	d.configure("server.4=zk4.example.com:2888:3888:observer\nserver.5=zk5.example.com:2888:3888:observer", d.hosts...)
 	d.do("zk1,zk2,zk3,zk4,zk5$ systemctl start paddock")
+	d.closeACLs()
 	d.write()
 	d.do(fmt.Sprintf("zk%d$ systemctl stop paddock", older))
 	d.hosts = []int{1, 2, 3, newer}
@@ -359,7 +362,7 @@ $ list_all_servers`)
 	d.follow(heading)
 	d.do("$ tar -tf zoo3.tar\n…\n…log.…\n…")
 	testutil.Await(d.t, "three members", func() bool {
-		d.do("zk1$ paddock cli -server localhost:2181 config\n…")
+		d.do("zk1$ paddock cli config\n…")
 		return strings.Count(d.shell.output(), ":participant") == 3
 	})
 }

@@ -20,7 +20,7 @@ const (
 )
 
 // TestRemedies plays the advice of the manual on the ensemble of docs/operate/production.md, on which two
-// teams have closed their znodes. TestRecoveries does that for docs/operate/recover.md.
+// teams have closed their znodes. TestRecoveries also plays docs/operate/recover.md without TLS.
 func TestRemedies(t *testing.T) {
 	switch os.Getenv("PADDOCK_REMEDIES") {
 	case "hosts":
@@ -37,16 +37,22 @@ func TestRemedies(t *testing.T) {
 		for heading, play := range complaints {
 			t.Run(heading, func(t *testing.T) {
 				t.Parallel()
-				d := newDrill(t, bin)
+				d := newSecuredDrill(t, bin)
 				d.page = applicationsPage
 				d.run(heading, play)
 			})
 		}
 	})
+	for heading, play := range hostDisasters {
+		t.Run(heading, func(t *testing.T) {
+			t.Parallel()
+			newSecuredDrill(t, bin).run(heading, play)
+		})
+	}
 	for name, play := range asides {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newDrill(t, bin)
+			d := newSecuredDrill(t, bin)
 			d.startHosts()
 			d.write()
 			play(d)

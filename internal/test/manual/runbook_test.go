@@ -51,7 +51,7 @@ func TestRunbook(t *testing.T) {
 			for _, victim := range slices.Sorted(maps.Keys(running)) {
 				t.Run(fmt.Sprintf("%s after line %d", victim, st.line), func(t *testing.T) {
 					t.Parallel()
-					playRunbook(newDrill(t, bin), st.line, victim)
+					playRunbook(newSecuredDrill(t, bin), st.line, victim)
 				})
 			}
 		}
@@ -107,6 +107,7 @@ func playRunbook(d *drill, line int, victim string) {
 // a higher zxid than all that were acknowledged before it was sent. Two leaders have different epochs, so one of
 // them breaks that order.
 type probes struct {
+	options []zk.Option
 	writers []*writer
 	stop    func() // returns when all have ended
 
@@ -118,7 +119,7 @@ type probes struct {
 func (d *drill) startProbes() *probes {
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var running sync.WaitGroup
-	p := &probes{stop: func() {
+	p := &probes{options: d.as("admin", zk.WithConnectRounds(1)), stop: func() {
 		cancel()
 		running.Wait()
 	}}
@@ -138,7 +139,7 @@ func (d *drill) startProbes() *probes {
 
 // runSession writes until the first error. A client that kept its session would refuse a leader with lower zxids.
 func (p *probes) runSession(ctx context.Context, address string, w *writer) {
-	client, err := zk.Connect(ctx, address, zk.WithConnectRounds(1))
+	client, err := zk.Connect(ctx, address, p.options...)
 	if err != nil {
 		return
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"paddock/internal/test/testport"
+	"paddock/internal/test/testutil"
 )
 
 // commandTime bounds one command. It allows for a build on a busy machine.
@@ -33,6 +34,7 @@ type shell struct {
 	ports           map[string]string // the free port for each printed one
 	printedPorts    bool              // the shell has a network to itself, so no port is replaced
 	printedCommands bool              // no command is adapted either
+	profile         string            // runs before each command, and gives it a server through the environment
 	env             []string
 	terminals       map[string]*terminal // by the letter before the prompt
 	outputs         string               // a directory with a file for each command
@@ -86,13 +88,15 @@ func newShell(t *testing.T, bin string) *shell {
 }
 
 var (
-	serverSetting = regexp.MustCompile(`^(\w*(JVMFLAGS|JAVA_)|ZOO_|BASH_ENV=)`)
+	serverSetting = regexp.MustCompile(`^(\w*(JVMFLAGS|JAVA_)|ZOO_|BASH_ENV=)|` + testutil.ConnectionVariable.String())
 	printedPort   = regexp.MustCompile(`\b(218\d|2[1-3]99\d|808\d|[23]888|7000|9998)\b`)
 	printedHost   = regexp.MustCompile(`zk(\d|\{[\d,.]+\})\.example\.com`)
 	defaultServer = regexp.MustCompile(`paddock server( &| --|$)`)
 	// noise is what depends on the machine: bash's notice of a killed job, which comes
 	// with any later command, and the warning of a busy disk.
 	noise = regexp.MustCompile(`(?m)^((?:bash|main): line \d+: +\d+ Killed|.* msg="syncing the transaction log is slow).*\n`)
+	// usedVariables follows an error. The pages omit it, because they also apply without variables.
+	usedVariables = regexp.MustCompile(`(?m)^(\(|paddock: )using PADDOCK_.*\n`)
 )
 
 // withFreePorts replaces the ports that the pages print, and gives each host an address on loopback.
@@ -114,6 +118,9 @@ func (s *shell) adapt(command string) string {
 	if s.printedCommands {
 		return command
 	}
+	if s.profile != "" {
+		return s.withFreePorts(command)
+	}
 	command = defaultServer.ReplaceAllString(command, "paddock server --port 2181$1")
 	if localStatus.MatchString(command) {
 		command += " 127.0.0.1:2181"
@@ -134,6 +141,7 @@ func (s *shell) adapt(command string) string {
 // run runs a command and sets s.status.
 func (s *shell) run(command string) {
 	s.commands++
+	fmt.Fprintln(s.stdin, s.profile)
 	// The subshell gives the command the status of the one before, for `echo $?`.
 	fmt.Fprintf(s.stdin, "failed=; (exit %d) && :; {\n%s\n} </dev/null >>%q 2>&1; echo ${failed:-$?}\n",
 		s.status, s.adapt(command), s.outputFile())
@@ -149,6 +157,7 @@ func (s *shell) outputFile() string { return filepath.Join(s.outputs, strconv.It
 func (s *shell) output() string {
 	b, err := os.ReadFile(s.outputFile())
 	must(s.t, err)
+	b = usedVariables.ReplaceAll(b, nil)
 	return noise.ReplaceAllString(loggedLink.ReplaceAllString(string(b), "$1$2"), "")
 }
 

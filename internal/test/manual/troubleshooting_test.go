@@ -5,15 +5,12 @@
 package manual
 
 import (
-	"fmt"
 	"maps"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"paddock/internal/test/certtest"
 )
 
 // troublesFile has an entry for each row of the page. Its head says how to write one.
@@ -118,9 +115,9 @@ func playTrouble(t *testing.T, bin string, row trouble, entry string) {
 func playEntry(t *testing.T, bin, pattern, entry string) {
 	t.Parallel()
 	d := newDrill(t, bin)
-	ca := certtest.NewCA(t)
-	own := ca.Issue("zk", certtest.Hosts("localhost", "127.0.0.1", "127.0.0.2", "127.0.0.3"))
-	d.shell.run(fmt.Sprintf("keys=%q authority=%q", own.KeyStore(certtest.PEM), ca.TrustStore(certtest.PEM)))
+	if !strings.Contains(entry, "\nOpen cluster: ") {
+		d.secure()
+	}
 	d.shell.run(read(t, "internal/test/manual/testdata/troubles.sh"))
 	must(t, d.shell.take(step{file: "message", text: pattern}, false))
 	d.startHosts()

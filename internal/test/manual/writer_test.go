@@ -46,7 +46,7 @@ func (d *drill) startWriter() *writer {
 		servers = append(servers, d.address(host))
 	}
 	ctx, cancel := context.WithCancel(d.t.Context())
-	client := servertest.Connect(d.t, strings.Join(servers, ","))
+	client := servertest.Connect(d.t, strings.Join(servers, ","), d.as("admin")...) // the root znode may be closed
 	var running sync.WaitGroup
 	w := &writer{stop: func() {
 		cancel()
@@ -107,7 +107,7 @@ var errWrongTree = errors.New("the tree is wrong")
 func (d *drill) compare() {
 	d.t.Helper()
 	for _, host := range d.hosts {
-		client := servertest.Connect(d.t, d.address(host))
+		client := servertest.Connect(d.t, d.address(host), d.as("shop")...)
 		var err error
 		testutil.Await(d.t, "the answers of a host", func() bool {
 			err = d.compareWith(client)

@@ -35,8 +35,8 @@ func fragments(t *testing.T, page, file string, want int) (all []string) {
 	return all
 }
 
-// TestTimedExamples of package manual runs the steps of docs/security/security.md, which end with the doctor.
-// The pages behind it show only parts of files. This test starts servers with them.
+// TestProduction of package manual runs the steps of docs/operate/production.md, which end with the doctor.
+// The security pages show only parts of files. This test starts servers with them.
 func TestSecuredAsTheManualSays(t *testing.T) {
 	tlsKeys, saslKeys := fragments(t, "docs/security/tls.md", "zoo.cfg", 3), fragments(t, "docs/security/sasl.md", "zoo.cfg", 2)
 	users, members := fragments(t, "docs/security/sasl.md", "a JAAS file", 1)[0], fragments(t, "docs/security/quorum-security.md", "a JAAS file", 1)[0]

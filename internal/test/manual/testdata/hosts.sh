@@ -34,12 +34,30 @@ lose() {
 # systemctl start|stop|restart paddock acts on the host in the variable "on".
 systemctl() {
   case $* in
-    "start paddock") launch "${on:?}" paddock server "$PWD/zk$on/etc/zoo.cfg" ;;
+    "start paddock" | "enable --now paddock") launch "${on:?}" paddock server "$PWD/zk$on/etc/zoo.cfg" ;;
     "stop paddock") [[ -z ${pid[on]} ]] || { kill "${pid[on]}" && wait "${pid[on]}" && pid[on]=; } ;;
     "restart paddock") systemctl stop paddock && systemctl start paddock ;;
     *) return 127 ;;
   esac
 }
+
+# ssh root@HOST COMMAND... and scp FILE... root@HOST:PATH use that host's /etc/zookeeper.
+ssh() {
+  local etc=$PWD/zk${1##*.}/etc
+  shift
+  "${@/#\/etc\/zookeeper/$etc}"
+}
+
+scp() {
+  local target=${*: -1}
+  ssh "${target%:*}" cp "${@:1:$#-1}" "${target#*:}"
+}
+
+# All files belong to the test's user, so chown USER FILE... only checks that they exist.
+chown() { ls "${@:2}" > /dev/null; }
+
+# sudo -u USER COMMAND... drops the variables, as cron does too.
+sudo() { env -i "PATH=$PATH" "${@:3}"; }
 
 # variables HOST sets the array "environment" to the variables of that container.
 variables() {

@@ -48,17 +48,11 @@ roll() { restart 1 "$@" && restart 2 "$@" && restart 3 "$@"; }
 # empty HOST is the remedy of "Wipe or replace a failed server".
 empty() { stop "$1" && mv -T "zk$1/data/version-2" "zk$1/data/old" && start "$1" && ready "$1"; }
 
-# secure HOST LINE... opens that server's TLS port.
-secure() {
-  restart "$1" secureClientPort=2182 "secureClientPortAddress=127.0.0.$1" \
-    "ssl.keyStore.location=${keys:?}" "ssl.trustStore.location=${authority:?}" "${@:2}"
-}
-
 # occupy ADDRESS PORT starts another program on that port, until vacate.
 occupy() {
   paddock server "$2" "$PWD/other" --address "$1" --set admin.enableServer=false --set preAllocSize=0 2> /dev/null &
   other=$!
-  within paddock status "$1:$2"
+  within paddock status --tls=false "$1:$2"
 }
 
 vacate() { kill "$other" && wait "$other"; }

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package manual
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"paddock/internal/test/testutil"
+	"paddock/zk"
+	"paddock/zk/certs"
+)
+
+const (
+	issueStep = "1. Issue certificates"
+	copyStep  = "2. Copy the certificates"
+)
+
+var printedIP = regexp.MustCompile(`192\.0\.2\.\d`)
+
+// newSecuredDrill is like newDrill, but its hosts have the certificates and variables of docs/operate/production.md.
+func newSecuredDrill(t *testing.T, bin string) *drill {
+	d := newDrill(t, bin)
+	d.secure()
+	return d
+}
+
+func (d *drill) secure() {
+	d.followProduction(issueStep)
+	d.do("$ paddock cert server --dir pki zk{4,5}.example.com,127.0.0.1\n…")
+	d.followProduction(copyStep)
+	for host := 1; host <= 5; host++ {
+		d.save(host, "bashrc", d.printedFile("bashrc")+"\nexport ZOOCFGDIR=/etc/zookeeper") // onHost moves that directory
+	}
+	d.loadKeys()
+}
+
+func (d *drill) secured() bool { return d.keys != nil }
+
+func (d *drill) loadKeys() {
+	d.keys = map[string]*certs.Stores{}
+	for _, name := range []string{"admin", "shop"} {
+		stores, err := certs.Load(certs.Options{KeyStore: d.issued(name), TrustStore: d.issued("server-ca")})
+		must(d.t, err)
+		stores.Close() // no reloads
+		d.keys[name] = stores
+	}
+}
+
+func (d *drill) issued(name string) string { return filepath.Join(d.shell.dir, "pki", name+".pem") }
+
+// as adds a client's certificate to the options, unless the cluster is open.
+func (d *drill) as(name string, options ...zk.Option) []zk.Option {
+	if !d.secured() {
+		return options
+	}
+	return append(options, zk.WithTLSFunc(d.keys[name].Config))
+}
+
+// followProduction runs the commands below a heading. Those without a host run on the workstation.
+func (d *drill) followProduction(heading string) {
+	d.t.Helper()
+	// All connections between the hosts come from 127.0.0.1. Its name, localhost, is in no certificate.
+	text := printedIP.ReplaceAllString(casesOfPage(d.t, productionPage)[heading], "127.0.0.1")
+	steps, err := parse(strings.ReplaceAll(text, "zk{1,2,3}", "zk{1..5}")) // some drills add observers
+	if err != nil || len(steps) == 0 {
+		d.t.Fatalf("%s has no commands below %q: %v", productionPage, heading, err)
+	}
+	for _, st := range steps {
+		if st.hosts != "" {
+			if len(d.hosts) > 3 && strings.Contains(st.text, "--ensemble") {
+				st.output += "…\n"
+			}
+			d.takeOnHosts(productionPage, st, false)
+			continue
+		}
+		d.shell.profile = ":" // the page sets the workstation's variables
+		must(d.t, d.shell.take(st, false))
+	}
+}
+
+func (d *drill) closeACLs() {
+	if d.secured() {
+		d.followProduction("6. Set ACLs")
+	}
+}
+
+// TestProduction follows the numbered steps, and checks what an application cannot do. TestRemedies plays the rest.
+func TestProduction(t *testing.T) {
+	d := newSecuredDrill(t, buildProgram(t))
+	d.configure("", d.hosts...)
+	d.do("$ rm zk?/data/myid")
+	d.followProduction("4. Start the servers")
+	d.closeACLs()
+	d.followProduction("7. Verify")
+	d.backUp()
+	for _, command := range []string{"get /shop/total", "create /x", "create /zookeeper/x", "create /zookeeper/quota/x"} {
+		d.do("$ ! paddock cli -tls-keystore pki/backup.pem " + command + "\nInsufficient permission…")
+	}
+	d.do("$ ! paddock status --tls=false\n…\n$ ! env -u PADDOCK_TLS_KEYSTORE paddock status\n…")
+
+	targets := regexp.MustCompile(`zk\d[\w.]+:\d+`).FindAllString(casesOfPage(t, productionPage)["Monitoring"], -1)
+	if len(targets) != len(d.hosts) {
+		t.Errorf("Prometheus scrapes %q", targets)
+	}
+	for _, target := range targets {
+		res, err := http.Get("http://" + d.shell.withFreePorts(target) + "/metrics")
+		must(t, err)
+		metrics, err := io.ReadAll(res.Body)
+		res.Body.Close()
+		if !strings.Contains(string(metrics), "\npaddock_quorum_certificate_seconds_left") {
+			t.Errorf("%s does not report the certificate's expiry: %s, %v", target, res.Status, err)
+		}
+	}
+}
+
+// awaitCertificates waits until the client port and the election port of each host present its current certificate.
+func (d *drill) awaitCertificates() {
+	for _, host := range d.hosts {
+		ip := fmt.Sprint("127.0.0.", host)
+		want, err := tls.LoadX509KeyPair(d.issued(ip), d.issued(ip))
+		must(d.t, err)
+		for _, port := range []string{"2181", "3888"} {
+			address := d.shell.withFreePorts(ip + ":" + port)
+			testutil.Await(d.t, "the new certificate at "+address, func() bool {
+				conn, err := tls.DialWithDialer(&net.Dialer{Timeout: testutil.Patience}, "tcp", address, d.keys["shop"].Config(ip))
+				if err != nil {
+					return false
+				}
+				defer conn.Close()
+				return conn.ConnectionState().PeerCertificates[0].Equal(want.Leaf)
+			})
+		}
+	}
+}
+
+func renewCertificates(d *drill) {
+	w := d.startWriter()
+	d.do("$ cp -r pki old")
+	d.followProduction("Renew the certificates")
+	d.followProduction(copyStep)
+	d.do("zk1,zk2,zk3$ ! cmp -s old/localhost.pem /etc/zookeeper/tls/server.pem")
+	d.awaitCertificates()
+	d.awaitWrites(w)
+	d.do("$ paddock cli -tls-keystore old/shop.pem ls /shop\n[]")
+	d.backUp()
+}
+
+// replaceCAs follows docs/security/certificates.md#replace-a-leaked-key.
+func replaceCAs(d *drill) {
+	d.do("$ mv pki old")
+	d.followProduction(issueStep)
+	d.do(`zk1,zk2,zk3$ for ca in {server,client}-ca.pem; do cat pki/$ca >> /etc/zookeeper/tls/$ca; done
+zk1,zk2,zk3$ paddock status --wait 1m --tls-keystore pki/admin.pem
+…
+zk1,zk2,zk3$ cp pki/localhost.pem /etc/zookeeper/tls/server.pem; cp pki/{admin,backup}.pem /etc/zookeeper/tls`)
+	d.loadKeys()
+	d.awaitCertificates()
+	d.do(`$ paddock status --tls-keystore old/admin.pem
+…
+zk1,zk2,zk3$ cp pki/{server,client}-ca.pem /etc/zookeeper/tls
+zk1,zk3,zk2$ systemctl restart paddock && paddock status --ensemble --wait 1m
+…
+zk1,zk2,zk3$ ! paddock status --tls-keystore old/admin.pem
+…`)
+}
+
+func openPlaintextPort(d *drill) {
+	d.do("zk1,zk2,zk3$ echo clientPortAddress=localhost >> /etc/zookeeper/zoo.cfg")
+	d.followProduction("Allow clients without TLS")
+	d.do(`zk1$ paddock cli -server localhost:2182 -tls=false ls /zookeeper
+[config, quota]
+zk1$ ! paddock cli -server localhost:2182 -tls=false ls /shop
+Insufficient permission…`)
+	d.backUp()
+	d.followProduction("7. Verify")
+}
