@@ -50,6 +50,7 @@ ssh() {
 
 scp() {
   local target=${*: -1}
+  # shellcheck disable=SC2029 # ssh is the function above
   ssh "${target%:*}" cp "${@:1:$#-1}" "${target#*:}"
 }
 
