@@ -18,7 +18,7 @@
 //	adapters_test.go   says how to start each application, and how to read its logs
 //	site_test.go       runs the application's daemons and its workload, and checks the work
 //	census_test.go     counts the application's sessions
-//	operator_test.go   runs the commands of docs/operate/recover-application.md and deploy/rebuild-znodes.md
+//	operator_test.go   runs the commands of docs/operate/recover-application.md and docs/operate/rebuild-znodes.md
 //
 // The other files are scenarios. Run them with `interop/run ensemble`, which lists their requirements.
 // Plain `go test` tests only the checks.

@@ -20,7 +20,7 @@ import (
 
 const (
 	runbookPage = "../../docs/operate/recover-application.md"
-	rebuildPage = "../../deploy/rebuild-znodes.md"
+	rebuildPage = "../../docs/operate/rebuild-znodes.md"
 )
 
 // stopTimeout is how long systemd waits by default before it kills a service.

@@ -13,7 +13,7 @@ import (
 
 const (
 	frontPage    = "README.md"
-	indexHeading = "\n## Documentation\n"
+	contentsPage = "docs/README.md"
 )
 
 var (
@@ -29,26 +29,28 @@ type sidebar struct {
 	listed     map[string]bool
 }
 
-// newSidebar derives the sidebar from the README. Each row of its index is a part. The pages that it links only
-// elsewhere, such as a translation, follow the README itself.
+// newSidebar derives the sidebar from the table in contentsPage, whose rows are the parts. The pages that only
+// the README links, such as a translation, follow the README itself.
 func newSidebar(repository fs.FS) (*sidebar, error) {
 	s := &sidebar{repository: repository, listed: map[string]bool{}}
 	front, err := fs.ReadFile(repository, frontPage)
 	if err != nil {
 		return nil, err
 	}
-	_, index, _ := strings.Cut(string(front), indexHeading)
-	index, _, _ = strings.Cut(index, "\n## ")
-	rows := indexRow.FindAllStringSubmatch(index, -1)
+	index, err := fs.ReadFile(repository, contentsPage)
+	if err != nil {
+		return nil, err
+	}
+	rows := indexRow.FindAllStringSubmatch(string(index), -1)
 	if rows == nil {
-		return nil, fmt.Errorf("%s has no table of pages below %q", frontPage, strings.TrimSpace(indexHeading))
+		return nil, fmt.Errorf("%s has no table of pages", contentsPage)
 	}
 	// The parts take their pages first, though they come second.
 	s.listed[frontPage] = true
 	var failures []error
 	for _, row := range rows {
 		fmt.Fprintf(&s.text, "\n# %s%s\n\n", strings.ToUpper(row[1][:1]), row[1][1:])
-		for _, name := range linkedPages(frontPage, row[2]) {
+		for _, name := range linkedPages(contentsPage, row[2]) {
 			failures = append(failures, s.add("- ", name))
 		}
 	}
@@ -109,7 +111,7 @@ func (s *sidebar) checkComplete() error {
 	failures := []error{err}
 	for _, name := range names {
 		if inManual(name) && !s.listed[name] {
-			const remedy = "link it in the table at the end of README.md, or in the README.md of its folder"
+			const remedy = "link it in the table in " + contentsPage + ", or in the README.md of its folder"
 			failures = append(failures, fmt.Errorf("%s is missing from the sidebar: %s", name, remedy))
 		}
 	}

@@ -16,9 +16,10 @@ import (
 func small(changes map[string]string) fstest.MapFS {
 	texts := map[string]string{
 		versionFile: `const Version = "1.2.3"`,
-		frontPage: "# paddock\n\n[中文](docs/NAME-zh.md), [b](docs/NAME-b.md)\n" + indexHeading +
-			"\n| to | read |\n|---|---|\n| start | [a](docs/NAME-a.md), [b](docs/NAME-b.md) |\n" +
-			"| look up | [c](docs/NAME/README.md) |\n",
+		frontPage: "# paddock\n\n[中文](docs/NAME-zh.md), [b](docs/NAME-b.md)\n" +
+			"\n## Documentation\n\n[all](" + contentsPage + ")\n",
+		contentsPage: "# All\n\n| to | read |\n|---|---|\n| start | [a](NAME-a.md), [b](NAME-b.md) |\n" +
+			"| look up | [c](NAME/README.md) |\n",
 		"docs/NAME-zh.md": "# 快速开始\n\n[回去](#快速开始)\n",
 		"docs/NAME-a.md": "# A\n\n[up](../" + frontPage + "#documentation), [code](../x/x.go), " +
 			"[folder](../x), ![picture](a.svg), `[no](link)`\n",
@@ -49,7 +50,7 @@ func TestSidebar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "[Overview](" + indexPage + ")\n[快速开始](docs/NAME-zh.md)\n" +
+	const want = "[Overview](" + indexPage + ")\n[快速开始](docs/NAME-zh.md)\n[All](docs/" + indexPage + ")\n" +
 		"\n# Start\n\n- [A](docs/NAME-a.md)\n- [B](docs/NAME-b.md)\n" +
 		"\n# Look up\n\n- [C](docs/NAME/index.md)\n  - [D](docs/NAME/NAME-d.md)\n"
 	if got := s.text.String(); got != want {
@@ -90,7 +91,7 @@ func TestFaultsFailTheBuild(t *testing.T) {
 	for _, tt := range []struct{ name, file, text, want string }{
 		{"page without a place", "docs/NAME-e.md", "# E", "docs/NAME-e.md is missing from the sidebar"},
 		{"page that its folder does not list", "docs/NAME/NAME-e.md", "# E", "docs/NAME/NAME-e.md is missing from the sidebar"},
-		{"no index", frontPage, "# paddock", "no table of pages"},
+		{"no index", contentsPage, "# paddock", "no table of pages"},
 		{"no title", "docs/NAME-b.md", "text", "has no title"},
 		{"dead page", "docs/NAME-b.md", "# B\n[x](NAME-gone.md)", "docs/NAME-gone.md"},
 		{"dead source", "docs/NAME-b.md", "# B\n[x](../gone.go)", "gone.go"},

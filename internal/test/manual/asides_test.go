@@ -65,9 +65,9 @@ func undoHighCounter(d *drill) {
 		"$ paddock cli create -s /config/job-\nCreated /config/job-00000080…")
 }
 
-// upgrade runs the commands in the steps of docs/install.md. The stage upgrade tests the change of binaries.
+// upgrade runs the commands in the steps of docs/upgrade.md. The stage upgrade tests the change of binaries.
 func upgrade(d *drill) {
-	steps := casesOfPage(d.t, "docs/install.md")["Upgrade"]
+	steps := casesOfPage(d.t, "docs/upgrade.md")["Rolling upgrade"]
 	command := func(start string) string {
 		m := regexp.MustCompile("`(" + start + " [^`]+)`").FindStringSubmatch(steps)
 		if m == nil {

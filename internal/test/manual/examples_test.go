@@ -35,19 +35,20 @@ func pagesWithExamples(t *testing.T) []string {
 	return pages
 }
 
-// TestNoPageIsOverlooked holds the pages that are run against the README's index, so that a
+// TestNoPageIsOverlooked holds the pages that are run against the manual's index, so that a
 // page can drop out of neither unnoticed.
 func TestNoPageIsOverlooked(t *testing.T) {
-	indexed := []string{"README.md"}
-	for _, m := range regexp.MustCompile(`\]\((docs/[^)#]+\.md)`).FindAllStringSubmatch(read(t, "README.md"), -1) {
-		if !notRun.MatchString(m[1]) {
-			indexed = append(indexed, m[1])
+	const index = "docs/README.md"
+	indexed := []string{frontPage, chinesePage, index}
+	for _, m := range regexp.MustCompile(`\]\((\w[^)#]+\.md)`).FindAllStringSubmatch(read(t, index), -1) {
+		if page := "docs/" + m[1]; !notRun.MatchString(page) {
+			indexed = append(indexed, page)
 		}
 	}
 	slices.Sort(indexed)
 	indexed = slices.Compact(indexed)
 	if run := slices.Sorted(slices.Values(pagesWithExamples(t))); !slices.Equal(run, indexed) {
-		t.Errorf("the test runs\n%v\nbut the README links\n%v", run, indexed)
+		t.Errorf("the test runs\n%v\nbut the index links\n%v", run, indexed)
 	}
 }
 
@@ -63,7 +64,7 @@ var (
 // The examples run the program, so they use real sockets, files and time.
 func TestExamples(t *testing.T) {
 	bin := buildProgram(t)
-	drilled := []string{productionPage, recoverPage, containersPage, applicationsPage}
+	drilled := []string{productionPage, recoverPage, sitePage, containersPage, applicationsPage}
 	elsewhere := slices.Concat(defaultPages, timedPages, buildingPages, drilled)
 	followPages(t, bin, slices.DeleteFunc(pagesWithExamples(t), func(page string) bool { return slices.Contains(elsewhere, page) }))
 	t.Run("metrics", func(t *testing.T) { checkMetrics(t, newShell(t, bin)) })

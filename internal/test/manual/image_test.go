@@ -27,7 +27,7 @@ func playInImage(t *testing.T) {
 	}
 	t.Run("Restore to a point in time", func(t *testing.T) { goBackInImage(newImageDrill(t, recoverPage)) })
 	t.Run("Roll back a subtree with SASL", func(t *testing.T) { rollBackWithSASL(newImageDrill(t, recoverPage)) })
-	t.Run("Fail over to another data center", func(t *testing.T) { loseSiteInImage(newImageDrill(t, recoverPage)) })
+	t.Run("Fail over to another data center", func(t *testing.T) { loseSiteInImage(newImageDrill(t, sitePage)) })
 	for heading, play := range complaints {
 		t.Run(heading, func(t *testing.T) { newImageDrill(t, applicationsPage).run(heading, play) })
 	}

@@ -28,7 +28,7 @@ const (
 // defaultPages rely on the default ports and the default data directory, so no port can be replaced.
 var defaultPages = []string{frontPage, chinesePage}
 
-// TestQuickStart follows the README word for word, and then asks the console who has deleted the znode.
+// TestQuickStart follows the README with a built program, and then asks the console who has deleted the znode.
 // The tests in release run it with the program of each package.
 func TestQuickStart(t *testing.T) {
 	withDefaultPorts(t, func(s *shell) {
@@ -38,7 +38,7 @@ func TestQuickStart(t *testing.T) {
 			t.Fatal("the README starts no server")
 		}
 		must(t, s.take(step{text: first[1] + "&", output: "…\n… msg=serving address=127.0.0.1:2181 …\n"}, false))
-		must(t, s.follow(page))
+		must(t, s.follow(strings.ReplaceAll(page, "$ go run ./cmd/paddock ", "$ paddock ")))
 		checkAuthor(t, regexp.MustCompile(`http://\S+`).FindString(s.output()))
 	})
 }

@@ -7,7 +7,6 @@ package manual
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 
 const (
 	recoverPage    = "docs/operate/recover.md"
+	sitePage       = "docs/operate/recover-site.md"
 	containersPage = "docs/operate/recover-containers.md"
 	productionPage = "docs/operate/production.md"
 )
@@ -26,6 +26,7 @@ const (
 // the page, and marks the writers whose writes the page calls lost.
 var disasters = map[string]map[string]func(d *drill, heading string){
 	recoverPage:    hostDisasters,
+	sitePage:       siteDisasters,
 	containersPage: containerDisasters,
 }
 
@@ -40,11 +41,14 @@ var hostDisasters = map[string]func(d *drill, heading string){
 	"Restore the cluster from a backup":   loseAllMembers,
 	"Restore from a corrupt backup":       damageBackup,
 	"Restore into a replacement cluster":  replaceEnsemble,
-	"Fail over to another data center":    func(d *drill, _ string) { loseSite(d) },
-	"Fail back after a site outage":       bringSiteBack,
-	"Keep the data of the survivor":       keepSurvivor,
-	"Keep the data of the repaired site":  keepRepairedSite,
-	"Rehearse or revert a site failover":  takeRehearsalBack,
+}
+
+var siteDisasters = map[string]func(d *drill, heading string){
+	"Fail over to another data center":   func(d *drill, _ string) { loseSite(d) },
+	"Fail back after a site outage":      bringSiteBack,
+	"Keep the data of the survivor":      keepSurvivor,
+	"Keep the data of the repaired site": keepRepairedSite,
+	"Rehearse or revert a site failover": takeRehearsalBack,
 }
 
 var containerDisasters = map[string]func(d *drill, heading string){
@@ -75,13 +79,14 @@ func casesOfPage(t *testing.T, page string) map[string]string {
 }
 
 func TestEveryRecoveryIsPlayed(t *testing.T) {
-	checkRecoveries(t, recoverPage, "")
-	checkRecoveries(t, containersPage, filepath.Base(containersPage))
+	for page := range disasters {
+		checkRecoveries(t, page)
+	}
 }
 
-// checkRecoveries checks the cases of a page. The table in recoverPage links to them with this path.
-func checkRecoveries(t *testing.T, page, linkPath string) {
-	overview := casesOfPage(t, recoverPage)[""]
+// checkRecoveries checks the cases of a page. Its opening table must link to each.
+func checkRecoveries(t *testing.T, page string) {
+	overview := casesOfPage(t, page)[""]
 	cases := casesOfPage(t, page)
 	if strings.Contains(cases[""], "```") {
 		t.Errorf("%s has commands outside its cases", page)
@@ -96,7 +101,7 @@ func checkRecoveries(t *testing.T, page, linkPath string) {
 		if err != nil || len(steps) == 0 || !strings.Contains(text, "**Lost:**") {
 			t.Errorf("%q must have commands, and say what is lost: %v", heading, err)
 		}
-		anchor := "(" + linkPath + "#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ") |"
+		anchor := "(#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ")"
 		if !strings.Contains(overview, anchor) {
 			t.Errorf("the table of cases lacks %q", heading)
 		}

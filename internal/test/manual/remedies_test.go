@@ -43,11 +43,15 @@ func TestRemedies(t *testing.T) {
 			})
 		}
 	})
-	for heading, play := range hostDisasters {
-		t.Run(heading, func(t *testing.T) {
-			t.Parallel()
-			newSecuredDrill(t, bin).run(heading, play)
-		})
+	for _, page := range []string{recoverPage, sitePage} {
+		for heading, play := range disasters[page] {
+			t.Run(heading, func(t *testing.T) {
+				t.Parallel()
+				d := newSecuredDrill(t, bin)
+				d.page = page
+				d.run(heading, play)
+			})
+		}
 	}
 	for name, play := range asides {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +84,7 @@ func checkHeadings(t *testing.T, page string, played []string) {
 
 // checkCommandsInText fails if a sentence advises a command or a flag that no block of these pages and no drill runs.
 func checkCommandsInText(t *testing.T) {
-	pages := []string{recoverPage, containersPage, applicationsPage, troubleshootingPage}
+	pages := []string{recoverPage, sitePage, containersPage, applicationsPage, troubleshootingPage}
 	drills, err := filepath.Glob("*_test.go")
 	must(t, err)
 	played := read(t, troublesFile)

@@ -41,7 +41,7 @@ func TestRunbook(t *testing.T) {
 	bin := buildProgram(t)
 	running := map[string]bool{"zk4": true, "zk5": true}
 	for _, heading := range runbook {
-		steps, err := parse(casesOfPage(t, recoverPage)[heading])
+		steps, err := parse(casesOfPage(t, sitePage)[heading])
 		must(t, err)
 		for _, st := range steps {
 			if runsDoctor(st) { // it leaves the servers as the command before it did
@@ -72,6 +72,7 @@ func noteRunning(running map[string]bool, st step) {
 
 // playRunbook kills the victim after the command in a line of the page.
 func playRunbook(d *drill, line int, victim string) {
+	d.page = sitePage
 	d.settings = runbookTiming
 	// This makes zk5, which has the highest ID, the leader. That is the worst case: after a crash it can win the
 	// election before it hears of another leader.
