@@ -52,6 +52,7 @@ type learner struct {
 
 	membership *quorum.Config // NEWLEADER's
 	unacked    []proto.Zxid   // queued for the log and not acknowledged yet
+	batchEnd   proto.Zxid     // the last proposal among the packets being processed; only a hint for slice sizes
 	held       []Packet       // waiting for a restore
 	shown      bool
 
@@ -250,6 +251,7 @@ func (f *learner) process(packets []Packet) {
 		f.held = append(f.held, packets...)
 		packets, f.held = f.held, nil
 	}
+	f.batchEnd = lastProposal(packets)
 	for i := range packets {
 		if p.restoring != nil {
 			f.held = append(f.held, packets[i:]...)

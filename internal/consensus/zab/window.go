@@ -3,6 +3,7 @@
 package zab
 
 import (
+	"slices"
 	"sort"
 
 	"paddock/proto"
@@ -17,6 +18,9 @@ type window struct {
 	max      int
 	maxBytes int64
 }
+
+// windowGrowth is the most spare capacity that add asks for, in entries.
+const windowGrowth = 4096
 
 func (w *window) empty() bool { return len(w.entries) == 0 }
 
@@ -49,6 +53,10 @@ func (w *window) add(e Entry) {
 	}
 	if w.empty() {
 		w.before = 0
+	}
+	if n := len(w.entries); n == cap(w.entries) {
+		// trim drops entries from the front, so append's own growth would copy the window every few hundred writes.
+		w.entries = slices.Grow(w.entries, min(8*n, windowGrowth))
 	}
 	w.entries = append(w.entries, e)
 	w.bytes += int64(len(e.Data))

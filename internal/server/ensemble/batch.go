@@ -3,6 +3,7 @@
 package ensemble
 
 import (
+	"slices"
 	"time"
 
 	"paddock/internal/consensus/zab"
@@ -39,6 +40,7 @@ func (b *batcher) add(entries []zab.Entry, now time.Duration) {
 	if len(b.entries) == 0 {
 		b.entries, b.due = entries, now+min(b.lastFlush, maxBatchWait)
 	} else {
+		b.entries = slices.Grow(b.entries, max(0, b.expected()-len(b.entries)))
 		b.entries = append(b.entries, entries...)
 	}
 }
