@@ -282,11 +282,9 @@ func decodeTxn(b []byte, decoder func([]byte) jute.Coder) (Txn, error) {
 		t.digest(rest)
 		return t, nil
 	}
-	d := decoder(rest)
-	body.Fields(&d)
+	d := decodeBody(body, decoder(rest))
 	if d.Err() != nil && t.Type == OpCreate {
-		d = decoder(rest)
-		createTxnV0{body.(*CreateTxn)}.Fields(&d)
+		d = decodeBody(createTxnV0{body.(*CreateTxn)}, decoder(rest))
 	}
 	if d.Err() != nil {
 		return t, fmt.Errorf("%s transaction: %w", t.Type, d.Err())
@@ -294,6 +292,18 @@ func decodeTxn(b []byte, decoder func([]byte) jute.Coder) (Txn, error) {
 	t.Body = body
 	t.digest(d.Rest())
 	return t, nil
+}
+
+// decodeBody decodes body with d, and returns the decoder's final state.
+func decodeBody(body jute.Record, d jute.Coder) jute.Coder {
+	// A call through the interface moves the decoder to the heap, so the most common type gets a direct call.
+	if set, ok := body.(*SetDataTxn); ok {
+		set.Fields(&d)
+		return d
+	}
+	onHeap := d
+	body.Fields(&onHeap)
+	return onHeap
 }
 
 // isDigest reports whether b is a digest and nothing else. A list of one path
