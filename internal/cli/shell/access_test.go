@@ -61,7 +61,9 @@ func TestCopiesWarnOfOpenZnodes(t *testing.T) {
 		"new parent":     {"import -", start + `{"path":"/n",` + acl + `},{"path":"/n/a"}]}`, "/n/a"},
 		"cp":             {"cp /open /closed/a/b", "", "/closed/a"},
 		"mv":             {"mv /open /closed/a/b", "", "/closed/a"},
-		"with an ACL":    {"cp /open /closed/a", "", ""},
+		"open source":    {"cp /open /closed/a", "", "/closed/a"},
+		"overwritten":    {"cp -f /open /closed", "", "/closed"},
+		"closed source":  {"import -", start + `{"path":"/closed/a",` + acl + `}]}`, ""},
 		"open in effect": {"import -", "/open=a=x", ""},
 		"--no-acl":       {"import --no-acl -", "/closed=a=x", ""},
 	} {
@@ -70,7 +72,7 @@ func TestCopiesWarnOfOpenZnodes(t *testing.T) {
 			asOperator(t, addr, "create /closed x auth::cdrwa", "create /inbox x world:anyone:c",
 				"create /open x world:anyone:cdrw")
 			_, stderr, status := lines(t, tt.input, split("-server "+addr+" -auth digest:ops:secret "+tt.command)...)
-			_, rest, _ := strings.Cut(stderr, "their parent is protected: ")
+			_, rest, _ := strings.Cut(stderr, "their parents are protected: ")
 			if got, _, _ := strings.Cut(rest, "\n"); status != exitOK || got != tt.want {
 				t.Errorf("%s: status %d, %q", name, status, stderr)
 			}

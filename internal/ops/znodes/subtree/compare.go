@@ -133,17 +133,18 @@ func (s *slot) read(ctx context.Context, c *zk.Client) error {
 	return nil
 }
 
-// defaultsToOpen reports whether s would be created with an open ACL that the user has not asked for.
-func (p *Copy) defaultsToOpen(s *slot) bool {
+// createsOpen reports whether s would be created with an open ACL, by default or from the source, without --no-acl.
+func (p *Copy) createsOpen(s *slot) bool {
 	isNew, hasACL := s.found == nil || s.doomed, s.want != nil && s.want.ACL != nil
-	return isNew && !hasACL && !p.opt.NoACL && s.parent != nil
+	getsOpenACL := !hasACL || isOpen(s.want.ACL)
+	return isNew && getsOpenACL && !p.opt.NoACL && s.parent != nil
 }
 
 // readParentACLs finds out whether the existing parents of such slots are protected.
 func (p *Copy) readParentACLs(ctx context.Context, slots []*slot) error {
 	var parents []*slot
 	for _, s := range slots {
-		if p.defaultsToOpen(s) && s.parent.found != nil && !s.parent.aclKnown {
+		if p.createsOpen(s) && s.parent.found != nil && !s.parent.aclKnown {
 			s.parent.aclKnown = true
 			parents = append(parents, s.parent)
 		}
@@ -185,7 +186,7 @@ func (p *Copy) place(s *slot) error {
 		if st.Create = true; st.ACL == nil {
 			st.ACL = zk.OpenACL
 		}
-		if p.defaultsToOpen(s) && s.parent.protected {
+		if p.createsOpen(s) && s.parent.protected {
 			p.opened.Add(s.path)
 		}
 		if s.parent != nil && s.parent.step >= 0 {
@@ -219,6 +220,9 @@ func (p *Copy) update(s *slot, st *step) error {
 		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
 	default:
 		st.NewData, st.NewACL = s.differs, newACL
+		if newACL && isOpen(s.want.ACL) && !isOpen(s.found.ACL) {
+			p.opened.Add(s.path)
+		}
 	}
 	if st.Seen, st.Counter = s.found.Versions(), max(0, st.Counter-Counter(s.found.Stat)); ephemeral {
 		st.Counter = 0

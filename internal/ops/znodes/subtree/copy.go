@@ -72,7 +72,7 @@ type Copy struct {
 	writes   *spool.List[step]
 	children []int32 // how many new ones each of writes gets
 	source   *Dump   // of a move
-	opened   Some    // new znodes that default to an open ACL below a protected parent
+	opened   Some    // znodes that get an open ACL, although they or their parents are protected
 }
 
 // A step is what a Copy stores of a Write. Its Seen is of the target, and its Counter is how far that is behind.
@@ -157,8 +157,8 @@ func (p *Copy) Summary() Summary { return p.plan.Summary() }
 // Warnings describes the znodes that the copy leaves unprotected, and a high cost.
 func (p *Copy) Warnings() (texts []string) {
 	if p.opened.Count > 0 {
-		texts = append(texts, "new znodes without an ACL in the source are open to all, "+
-			"although their parent is protected: "+p.opened.String())
+		texts = append(texts, "znodes get an ACL that is open to all, "+
+			"although they or their parents are protected: "+p.opened.String())
 	}
 	if text := p.plan.Cost().Warning(); text != "" {
 		texts = append(texts, text)
