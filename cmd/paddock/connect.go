@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"os"
 	"time"
@@ -55,6 +56,15 @@ func (a *askFlags) define(cmd *cobra.Command, timeout time.Duration) {
 	cmd.Flags().Var((*dial.Timeout)(&a.Timeout), "timeout", "how long to wait for each response: a `TIME` such as 10s, or milliseconds")
 	cmd.Flags().StringArrayVar(&a.servers, "server", nil,
 		"the servers to query, as `HOST:PORT,...` (same as an argument); may be repeated"+target.VariableHelp("server"))
+}
+
+// failure returns the error of a check whose output already says why it failed. If a variable may be the
+// cause, the error has a message, so that Explain adds the names of the variables.
+func (a *askFlags) failure(serverDown bool) error {
+	if serverDown && a.conn.Origin() != "" {
+		return errors.New("a server is down")
+	}
+	return errors.New("")
 }
 
 // load completes a.Client.

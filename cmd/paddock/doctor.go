@@ -74,10 +74,7 @@ func runDoctor(cmd *cobra.Command, opt doctor.Options, ask *askFlags) error {
 		return &exitError{2, err}
 	}
 	if err = output.Doctor(cmd.OutOrStdout(), report, ask.json); err == nil && !report.Healthy() {
-		if slices.ContainsFunc(report.Servers, func(s doctor.Server) bool { return s.State == "down" }) {
-			return errors.New(ask.conn.Origin())
-		}
-		return errors.New("") // the report says why
+		return ask.failure(slices.ContainsFunc(report.Servers, func(s doctor.Server) bool { return s.State == "down" }))
 	}
 	return err
 }

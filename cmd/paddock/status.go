@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -71,11 +70,8 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", summary)
 			}
 			output.WarnOfStandalones(cmd.ErrOrStderr(), all)
-			if err == nil && slices.ContainsFunc(all, func(s words.Status) bool { return s.State == words.Down }) {
-				return errors.New(ask.conn.Origin())
-			}
 			if err == nil && slices.ContainsFunc(all, notReady) {
-				return errors.New("") // the lines say why
+				return ask.failure(slices.ContainsFunc(all, func(s words.Status) bool { return s.State == words.Down }))
 			}
 			return err
 		},

@@ -93,7 +93,10 @@ func TestFailuresNameTheVariable(t *testing.T) {
 	t.Parallel()
 	onTestHost(t, func(h *testHost) {
 		for _, line := range []string{"cli ls /", "status", "handover", "doctor", "admin snapshot", undoConfig} {
-			h.with("PADDOCK_SERVER=localhost:1").want(line, 1, "PADDOCK_SERVER")
+			out := h.with("PADDOCK_SERVER=localhost:1").want(line, 1, "PADDOCK_SERVER")
+			if strings.Count(out, "using PADDOCK_SERVER") > 1 {
+				t.Errorf("%s repeats the variable:\n%s", line, out)
+			}
 			h.with("PADDOCK_TLS_TRUSTSTORE=@/missing").want(line, 2, "PADDOCK_TLS_TRUSTSTORE")
 		}
 		for _, line := range []string{"backup @/copy --keep-for 1h", "console"} {

@@ -96,7 +96,7 @@ var (
 	// with any later command, and the warning of a busy disk.
 	noise = regexp.MustCompile(`(?m)^((?:bash|main): line \d+: +\d+ Killed|.* msg="syncing the transaction log is slow).*\n`)
 	// usedVariables follows an error. The pages omit it, because they also apply without variables.
-	usedVariables = regexp.MustCompile(`(?m)^(\(|paddock: )using PADDOCK_.*\n`)
+	usedVariables = regexp.MustCompile(`(?m)^(paddock: a server is down\n)?(\(|paddock: )using PADDOCK_.*\n`)
 )
 
 // withFreePorts replaces the ports that the pages print, and gives each host an address on loopback.
