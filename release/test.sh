@@ -9,6 +9,8 @@
 # PADDOCK_TARGETS lists the targets to build besides this machine's, or is "all" (default: windows/amd64).
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")"
+# shellcheck source=.ci/variables.sh
+source ../.ci/variables.sh
 [ "$(id -u)" = 0 ] || exec sudo --preserve-env=PADDOCK_TARGETS,GOPROXY,GOTOOLCHAIN env "PATH=$PATH" ./test.sh "$@"
 
 readonly cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-packages validator=1.37.0 compose=5.5.1
