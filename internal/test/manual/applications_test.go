@@ -37,10 +37,10 @@ func (d *drill) startBilling() *zk.Client {
 	defer admin.Close()
 	c := servertest.Connect(d.t, d.address(3), d.as("shop")...)
 	must(d.t, c.AddAuth(d.t.Context(), acl.Digest, []byte(billing)))
-	for _, path := range []string{"/billing", "/billing/jobs"} {
-		_, err := admin.Create(d.t.Context(), path, nil, closedBy(billing), 0)
-		must(d.t, err)
-	}
+	_, err := admin.Create(d.t.Context(), "/billing", nil, closedBy(billing), 0)
+	must(d.t, err)
+	_, err = c.Create(d.t.Context(), "/billing/jobs", nil, closedBy(billing), 0)
+	must(d.t, err)
 	return c
 }
 

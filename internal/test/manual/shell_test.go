@@ -158,11 +158,11 @@ func (s *shell) output() string {
 	b, err := os.ReadFile(s.outputFile())
 	must(s.t, err)
 	b = usedVariables.ReplaceAll(b, nil)
-	return noise.ReplaceAllString(loggedLink.ReplaceAllString(string(b), "$1$2"), "")
+	return noise.ReplaceAllString(loggedLink.ReplaceAllString(string(b), "$1$2$3"), "")
 }
 
 const linkInLog = `time=\S+ level=INFO msg="to view history in the console, [^"]*" link="(\S+)"`
 
 // loggedLink is the console's link without a terminal. The pages show it as a terminal does, in one line.
-// Docker copies the two outputs of a container separately, so either line can come first.
-var loggedLink = regexp.MustCompile(`(?m)^(?:http://\S+\n` + linkInLog + `|` + linkInLog + `\nhttp://\S+)$`)
+// Docker copies the two outputs of a container separately, so either line can come first, even before a notice.
+var loggedLink = regexp.MustCompile(`(?m)^(?:http://\S+\n(paddock: .*\n)?` + linkInLog + `|` + linkInLog + `\nhttp://\S+)$`)
