@@ -144,7 +144,7 @@ it('opens the sidebar on a narrow screen', async () => {
   await shoot('narrow');
   await page.locator('#mdbook-sidebar-toggle').click();
   await shoot('narrow-sidebar');
-  await sidebar.getByRole('link', { name: 'Install and upgrade', exact: true }).click();
+  await sidebar.getByRole('link', { name: 'Install', exact: true }).click();
   await title.getByText('Install').waitFor();
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator('#packages').evaluate((heading) => heading.scrollIntoView());
