@@ -25,7 +25,7 @@ import (
 type Options struct {
 	EnforceQuota func() bool                     // reports whether hard quotas refuse writes now; nil is never
 	OverQuota    func(path string, ids []acl.ID) // is called when a quota refuses a write; may be nil
-	HighSequence func()                          // is called for a sequential create whose counter is near or past overflow; may be nil
+	HighSequence func()                          // is called for each high sequence number; may be nil
 
 	Logger *slog.Logger
 	ACL    *acl.Authority
