@@ -144,7 +144,8 @@ func TestServerFlagIsLikeAnArgument(t *testing.T) {
 	}{
 		{"status --server ADDR", "^ADDR  ready .*\n$", 0},
 		{"status --server ADDR/app --server ADDR ADDR", "^(ADDR  ready .*\n){3}$", 0},
-		{"status --server ADDR --json", `^{"address":"ADDR","state":"ready","mode":"standalone","zxid":"0x0",.*}\n$`, 0},
+		{"status --server ADDR --json", `^{"address":"ADDR","state":"ready","mode":"standalone","zxid":"0x0",` +
+			`"product":"paddock","version":"[0-9.]+"}\n$`, 0},
 		{"top --server ADDR --interval 100ms", "ADDR standalone\n", 0},
 		{"doctor --server ADDR --skip disk", "^examined ADDR: standalone\n[^e]", 0},
 		{"handover --server ADDR --json", "^paddock: ADDR: refused: this server is alone\n$", 1},
