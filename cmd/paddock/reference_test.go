@@ -45,17 +45,45 @@ This page lists every ~paddock~ command and flag, and every [shell command](#com
 [Conventions](conventions.md) explains connect strings, sources, points in time (~POINT~) and exit statuses.
 `
 
-// commonFlags stand once on the page. A command that has all flags of a group links to it.
-var commonFlags = []struct {
+// A flagGroup appears once on the page, and the commands that have it link to it.
+type flagGroup struct {
 	title, text string
 	names       []string
-}{
-	{"TLS flags", "Each of these commands also reads zkCli's properties from ~CLIENT_JVMFLAGS~ and ~JVMFLAGS~.",
-		strings.Fields("tls tls-truststore tls-truststore-password-file tls-keystore tls-cert tls-keystore-password-file client-configuration")},
-	{"Session flags", "These apply to commands that open a session. Choose at most one of DIGEST-MD5, Kerberos and a JAAS file.",
-		strings.Fields("server timeout auth auth-file sasl-user sasl-password-file " +
-			"kerberos keytab principal server-principal jaas")},
+	example     string // a command that has the group
+	help        string // a paragraph in the help of every such command; the page omits it there
 }
+
+var (
+	tlsGroup = flagGroup{
+		title: "TLS flags",
+		text:  "Each of these commands also reads zkCli's properties from ~CLIENT_JVMFLAGS~ and ~JVMFLAGS~.",
+		names: strings.Fields("tls tls-truststore tls-truststore-password-file tls-keystore tls-cert " +
+			"tls-keystore-password-file client-configuration"),
+		example: "undo",
+	}
+	sessionGroup = flagGroup{
+		title: "session flags",
+		text:  "These apply to commands that open a session. Choose at most one of DIGEST-MD5, Kerberos and a JAAS file.",
+		names: strings.Fields("server timeout auth auth-file sasl-user sasl-password-file " +
+			"kerberos keytab principal server-principal jaas"),
+		example: "undo",
+	}
+	adminGroup = flagGroup{
+		title:   "admin flags",
+		text:    "```text" + rightsHelp + "\n```",
+		names:   strings.Fields("admin auth auth-file"),
+		example: "admin end-session",
+		help:    rightsHelp,
+	}
+	commonFlags = []flagGroup{adminGroup, tlsGroup, sessionGroup}
+)
+
+func (g flagGroup) appliesTo(cmd *cobra.Command) bool {
+	missing := func(name string) bool { return cmd.Flags().Lookup(name) == nil }
+	return !slices.ContainsFunc(g.names, missing) && strings.Contains(cmd.Long, g.help)
+}
+
+func (g flagGroup) link() string { return link(g.title, g.title) }
 
 // below yields all commands below cmd, each before its own.
 func below(cmd *cobra.Command) iter.Seq[*cobra.Command] {
@@ -107,10 +135,11 @@ func reference(t *testing.T) string {
 		p.command(t, cmd)
 	}
 	p.printf("\n## Common flags\n")
-	example, _, err := program.Find([]string{"undo"})
-	must(t, err)
 	for _, group := range commonFlags {
-		p.printf("\n### %s\n\n%s\n", group.title, prose(group.text))
+		example, _, err := program.Find(strings.Fields(group.example))
+		must(t, err)
+		heading := strings.ToUpper(group.title[:1]) + group.title[1:]
+		p.printf("\n### %s\n\n%s\n", heading, prose(group.text))
 		p.table("flag", "meaning")
 		for _, name := range group.names {
 			p.flag(example.Flags().Lookup(name))
@@ -121,10 +150,14 @@ func reference(t *testing.T) string {
 }
 
 func (p *page) command(t *testing.T, cmd *cobra.Command) {
-	p.printf("\n%s %s\n\n", strings.Repeat("#", len(strings.Fields(cmd.CommandPath()))), cmd.CommandPath())
+	p.printf("\n%s %s\n", strings.Repeat("#", len(strings.Fields(cmd.CommandPath()))), cmd.CommandPath())
+	if cmd.HasSubCommands() && cmd.Long == "" && !cmd.HasFlags() {
+		return // the table at the top of the page already has its summary
+	}
+	p.printf("\n")
 	if cmd.Name() == "cli" {
 		p.printf("```text\n%s```\n\nIt takes the %s and the %s.\n", shellOptions(t),
-			link("TLS flags", "TLS flags"), link("session flags", "Session flags"))
+			tlsGroup.link(), sessionGroup.link())
 		return
 	}
 	text := strings.TrimSuffix(cmd.UseLine(), " [flags]") + "\n\n" + cmd.Long
@@ -134,14 +167,22 @@ func (p *page) command(t *testing.T, cmd *cobra.Command) {
 	if cmd.Example != "" {
 		text += "\n\nExamples:\n" + cmd.Example
 	}
-	p.printf("```text\n%s\n```\n", text)
-
 	var common, links []string
 	for _, group := range commonFlags {
-		if !slices.ContainsFunc(group.names, func(name string) bool { return cmd.Flags().Lookup(name) == nil }) {
-			common, links = append(common, group.names...), append(links, link(strings.Replace(group.title, "Session", "session", 1), group.title))
+		if group.appliesTo(cmd) {
+			common = append(common, group.names...)
+			links = append(links, group.link())
+			text = strings.Replace(text, group.help, "", 1)
 		}
 	}
+	takesPoint := strings.Contains(text, momentHelp)
+	text = strings.Replace(text, momentHelp+"\n", "", 1)
+	text = strings.ReplaceAll(text, "\n\n\n", "\n\n") // left by an omitted paragraph
+	p.printf("```text\n%s\n```\n", text)
+	if takesPoint {
+		p.printf("\n`POINT` is a [point in time](conventions.md#points-in-time).\n")
+	}
+
 	begun := false
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if slices.Contains(common, f.Name) {
@@ -187,7 +228,7 @@ func shellOptions(t *testing.T) (text string) {
 	head, _, _ := strings.Cut(shellOutput(t, "help"), "\nTLS")
 	for line := range strings.Lines(head) {
 		name, _, _ := strings.Cut(strings.TrimLeft(line, "\t-"), " ")
-		if !slices.Contains(slices.Concat(commonFlags[0].names, commonFlags[1].names), name) {
+		if !slices.Contains(slices.Concat(tlsGroup.names, sessionGroup.names), name) {
 			text += strings.ReplaceAll(line, "\t", "  ")
 		}
 	}
