@@ -50,7 +50,7 @@ type flagGroup struct {
 	title, text string
 	names       []string
 	example     string // a command that has the group
-	help        string // a paragraph in the help of every such command; the page omits it there
+	help        string // text that is cut from each command's help; if empty, the flags alone decide
 }
 
 var (
