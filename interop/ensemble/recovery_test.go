@@ -169,7 +169,7 @@ func deleteAll(path string) func(*operator) {
 		// The ephemeral znode reveals the session's ID, and the login is for the ACLs of HDFS. deleteall fails
 		// if the application adds a znode meanwhile, but it still deletes all except that znode's ancestors.
 		script := `create -e /culprit\nstat /culprit\ndeleteall ` + path + `\n`
-		output := o.run(o.hostNamed("zk1"), "printf '"+script+"' | paddock cli -auth digest:hdfs:PASSWORD || true")
+		output := o.run(o.hostNamed("zk1"), "printf '"+script+"' | paddock cli -auth digest:hdfs:secret || true")
 		m := ephemeralOwner.FindStringSubmatch(output)
 		if m == nil {
 			o.t.Fatalf("the shell printed no session ID:\n%s", output)
