@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/ops/history/past"
@@ -77,6 +78,7 @@ func TestFilesThatBeginTooLateNameHandover(t *testing.T) {
 		leader, emptied := e.Server(e.Leader()), e.Server(e.Leader()%3+1)
 		first := create(t, leader, "/first")
 		create(t, leader, "/second")
+		synctest.Wait() // the followers can commit a write before the leader has logged it
 		_, err := RestoreOnline(t.Context(), &past.Files{DataDir: leader.DataDir}, past.Moment{}, adminOf(t, leader), RestoreOptions{})
 		must(t, err)
 		empty(t, emptied)

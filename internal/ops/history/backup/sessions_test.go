@@ -4,6 +4,7 @@ package backup
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/test/servertest"
@@ -28,6 +29,7 @@ func TestRestoreExpiresSessions(t *testing.T) {
 				must(t, err)
 				at := past.AtZxid(create(t, s, "/early"))
 				create(t, s, "/late")
+				synctest.Wait() // the followers can commit a write before the leader has logged it
 
 				to := adminOf(t, s)
 				r, err := RestoreOnline(t.Context(), &past.Files{DataDir: s.DataDir}, at, to, RestoreOptions{ExpireSessions: true})
