@@ -101,6 +101,9 @@ func (c *conn) writeAll() {
 // tryWrite writes what the transport accepts at once. Unless it is done, the caller must write the rest, even if
 // that is empty.
 func (c *conn) tryWrite(b *reply.Buffer) (rest []byte, done bool) {
+	if c.secured != nil {
+		c.secured.severalFrames = b.HoldsSeveralFrames()
+	}
 	n, err := c.transport.Try(b.Bytes)
 	switch {
 	case err == nil && n == len(b.Bytes):

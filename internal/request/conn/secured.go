@@ -23,6 +23,9 @@ type secured struct {
 
 	writing sync.Mutex    // keeps the last record apart from a late reply
 	unsent  *bytes.Buffer // records that the socket has not accepted; or nil
+
+	// severalFrames describes the buffer that Try and Write are sending. Its writer sets it; see seal.
+	severalFrames bool
 }
 
 // newSecured performs the server's handshake, of which first has arrived. It tells count how many bytes the
@@ -81,7 +84,7 @@ func (s *secured) Try(b []byte) (int, error) {
 		return 0, nil
 	}
 	defer s.writing.Unlock()
-	n, err := s.tls.Write(b[:min(len(b), sealStep)])
+	n, err := s.seal(b)
 	if err == nil {
 		err = s.send(s.transport.Try)
 	}
@@ -93,11 +96,27 @@ func (s *secured) Write(b []byte) (n int, err error) {
 	defer s.writing.Unlock()
 	err = s.send(s.transport.Write)
 	for step := 0; err == nil && n < len(b); n += step {
-		if step, err = s.tls.Write(b[n:min(len(b), n+sealStep)]); err == nil {
+		step, err = s.seal(b[n:])
+		if err == nil {
 			err = s.send(s.transport.Write)
 		}
 	}
 	return n, err
+}
+
+// seal encrypts up to sealStep bytes of rest, the unsent end of a buffer. If the buffer holds several frames, its last
+// byte gets a separate record. Otherwise kazoo and the C client would miss all but the first frame of the last
+// record (docs/protocol/auth.md#tls-records).
+func (s *secured) seal(rest []byte) (int, error) {
+	if !s.severalFrames || len(rest) > sealStep {
+		return s.tls.Write(rest[:min(len(rest), sealStep)])
+	}
+	n, err := s.tls.Write(rest[:len(rest)-1])
+	if err != nil {
+		return n, err
+	}
+	last, err := s.tls.Write(rest[n:])
+	return n + last, err
 }
 
 // send passes the waiting records to write, oldest first.

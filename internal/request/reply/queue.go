@@ -3,6 +3,7 @@
 package reply
 
 import (
+	"encoding/binary"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,6 +39,12 @@ type Buffer struct {
 	Bytes  []byte
 	filled bool // it is the reply of a Slot
 	shared bool // Bytes is read-only, and must not be reused
+}
+
+// HoldsSeveralFrames reports whether a buffer from Take holds more than one frame. The reply of a slot never does,
+// and may begin in the middle of its frame.
+func (b *Buffer) HoldsSeveralFrames() bool {
+	return !b.filled && int(binary.BigEndian.Uint32(b.Bytes)) < len(b.Bytes)-4
 }
 
 var buffers = sync.Pool{New: func() any { return &Buffer{Bytes: make([]byte, 0, 8<<10)} }}
