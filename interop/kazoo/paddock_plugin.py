@@ -66,6 +66,8 @@ def _run(self):
         )
     flags = ["-Dfile.encoding=UTF-8", "-Dreadonlymode.enabled=true"]
     flags += _secure(self, cfg)
+    if os.environ["SUT"].endswith("/apache/server"):
+        flags.append("-Dzookeeper.fips-mode=false")  # or it refuses DIGEST-MD5
     env = dict(os.environ)
     env["SERVER_JVMFLAGS"] = " ".join(flags + list(self.java_system_properties))
     log = os.path.join(os.environ["INTEROP_OUT"], f"server-{self.client_port}.log")
