@@ -18,17 +18,35 @@ import (
 	"paddock/internal/test/testport"
 )
 
-// issue returns a directory with the files of paddock cert, for the servers zk1 to zk3 and the client shop.
+// issue returns a directory with the files of paddock cert, for the servers zk1 to zk3 and the clients
+// shop and other.
 func issue(t *testing.T) string {
 	dir := t.TempDir()
 	for role, subjects := range map[pki.Role][]string{
 		pki.Server: {"zk1,127.0.0.1", "zk2,127.0.0.1", "zk3,127.0.0.1"},
-		pki.Client: {"shop"},
+		pki.Client: {"shop", "other"},
 	} {
 		_, err := pki.Issue(pki.Request{Role: role, Dir: dir, Subjects: subjects, ValidFor: 24 * time.Hour}, time.Now())
 		must(t, err)
 	}
 	return dir
+}
+
+// issuedSettings returns the settings of an ensemble's member that uses those files for its peers and clients.
+func issuedSettings(t *testing.T, dir string, id int) properties {
+	own := filepath.Join(dir, fmt.Sprintf("zk%d.pem", id))
+	return properties{
+		"admin.enableServer":             "false",
+		"fips-mode":                      "false", // or Apache's server does not verify hostnames
+		"serverCnxnFactory":              "org.apache.zookeeper.server.NettyServerCnxnFactory",
+		"secureClientPort":               fmt.Sprint(testport.Free(t)),
+		"secureClientPortAddress":        "127.0.0.1",
+		"ssl.keyStore.location":          own,
+		"ssl.trustStore.location":        filepath.Join(dir, "client-ca.pem"),
+		"sslQuorum":                      "true",
+		"ssl.quorum.keyStore.location":   own,
+		"ssl.quorum.trustStore.location": filepath.Join(dir, "server-ca.pem"),
+	}
 }
 
 func TestIssuedCertificatesWithOpenSSL(t *testing.T) {
@@ -56,19 +74,7 @@ func TestIssuedCertificatesInAMixedEnsemble(t *testing.T) {
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: command(sut)})
 	e.Server(2).Command = command(reference)
 	for _, s := range e.Servers {
-		own := filepath.Join(dir, fmt.Sprintf("zk%d.pem", s.ID))
-		s.Settings = properties(s.Settings).with(properties{
-			"admin.enableServer":             "false",
-			"fips-mode":                      "false", // or Apache's server does not verify hostnames
-			"serverCnxnFactory":              "org.apache.zookeeper.server.NettyServerCnxnFactory",
-			"secureClientPort":               fmt.Sprint(testport.Free(t)),
-			"secureClientPortAddress":        "127.0.0.1",
-			"ssl.keyStore.location":          own,
-			"ssl.trustStore.location":        filepath.Join(dir, "client-ca.pem"),
-			"sslQuorum":                      "true",
-			"ssl.quorum.keyStore.location":   own,
-			"ssl.quorum.trustStore.location": serverCA,
-		})
+		s.Settings = properties(s.Settings).with(issuedSettings(t, dir, s.ID))
 	}
 	e.Start()
 	e.Leader()
