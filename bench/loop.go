@@ -37,10 +37,16 @@ var processStart = time.Now()
 // clock returns the time since the start of the process.
 func clock() time.Duration { return time.Since(processStart) }
 
-// newLoop locks the calling goroutine to its thread until close.
+// setTimerSlack sets the timer slack of the calling thread. 0 restores the default.
+func setTimerSlack(d time.Duration) {
+	syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(d), 0)
+}
+
+// newLoop locks the calling goroutine to its thread, and lowers the thread's timer slack, until close.
+// The goroutine must not start a server meanwhile: that would inherit the slack, and use more CPU time.
 func newLoop() *loop {
 	runtime.LockOSThread()
-	syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, 1, 0) // the default delays each wake-up by 50 µs
+	setTimerSlack(time.Nanosecond) // the default delays each wake-up by 50 µs
 	l := &loop{timeout: sessionTimeout, now: clock(), in: make([]byte, maxFrame)}
 	l.epoll, l.err = syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	return l
@@ -75,6 +81,7 @@ func (l *loop) close() {
 		c.close()
 	}
 	syscall.Close(l.epoll)
+	setTimerSlack(0)
 	runtime.UnlockOSThread()
 }
 

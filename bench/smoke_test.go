@@ -9,7 +9,9 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,6 +70,28 @@ func TestWorkloads(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A server that inherits the generator's low timer slack uses more CPU time, which biases a comparison.
+func TestServersStartWithDefaultTimerSlack(t *testing.T) {
+	runtime.LockOSThread() // the thread that has run a load starts the next servers
+	defer runtime.UnlockOSThread()
+	wrapper := filepath.Join(t.TempDir(), "server")
+	script := "cat /proc/self/timerslack_ns >\"$1.slack\"\nexec paddock server \"$1\"\n"
+	must(t, os.WriteFile(wrapper, []byte(script), 0o644))
+	for _, name := range []string{"first", "second"} {
+		s := started(t, name+"=sh "+wrapper, 3)
+		for i, server := range s.servers {
+			slack, err := os.ReadFile(server.file("zoo.cfg.slack"))
+			must(t, err)
+			if string(slack) != "50000\n" {
+				t.Errorf("server %d of the %s system has a timer slack of %q ns", i+1, name, slack)
+			}
+		}
+		_, err := s.load(s.addrs(), load.Spec{Workload: "write", Conns: 1, InFlight: 1, Keys: 1, Ops: 10})
+		must(t, err)
+		s.stop()
 	}
 }
 
