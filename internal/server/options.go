@@ -43,7 +43,9 @@ func flushOptions(cfg *config.Config) replica.Flush {
 
 func snapshotterOptions(cfg *config.Config, log *slog.Logger, check time.Duration) replica.SnapshotterOptions {
 	return replica.SnapshotterOptions{Logger: log, SnapExact: exactSnapshots(cfg), QuickReplay: quickReplay(cfg), CheckInterval: check,
-		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions}}
+		PurgeInterval: cfg.PurgeInterval, PurgeAtSnapshots: cfg.History > 0, Proof: storage.Proof{Within: 2*cfg.SyncLimit() + cfg.TickTime, Sessions: !cfg.LocalSessions},
+		// A write may wait behind two delays. That is still far below syncLimit and the shortest session timeout.
+		MaxLogDelay: cfg.TickTime / 4}
 }
 
 // exactSnapshots reports whether the operator has set the distance between snapshots.

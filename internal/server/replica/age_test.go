@@ -81,7 +81,9 @@ func TestSnapshotsAreDueByAge(t *testing.T) {
 						check(os.Chtimes(path, time.Time{}, time.Now().Add(-tc.age)))
 						disk.attempts, disk.fails = 0, tc.fails
 					}
-					s := NewSnapshotter(store, tr, SnapshotterOptions{Logger: log, QuickReplay: storage.Backlog{Steps: 1 << 30, Bytes: 1 << 30}})
+					s := NewSnapshotter(store, tr, SnapshotterOptions{Logger: log, CheckInterval: time.Hour,
+						QuickReplay: storage.Backlog{Steps: 1 << 30, Bytes: 1 << 30}})
+					s.EnableRepair(RepairOptions{Guard: new(vfs.DirGuard), WarnOnly: true}) // or it would check every second
 					testutil.SkipTime(t, tc.idle)
 					for range tc.writes {
 						txn := &proto.Txn{Zxid: store.Log().LastZxid() + 1, Type: proto.OpSetData, Body: &proto.SetDataTxn{Path: "/"}}

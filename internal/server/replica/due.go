@@ -3,7 +3,6 @@
 package replica
 
 import (
-	"math"
 	"math/rand/v2"
 	"os"
 	"time"
@@ -17,7 +16,13 @@ import (
 // each batch. synced reports whether the server is standalone, or in sync with a leader and has no digest mismatch.
 func (s *Snapshotter) Logged(synced bool) {
 	log := s.store.Log()
-	if !s.isDue(log, synced) {
+	var due bool
+	if synced && s.snapshotMakesRoom(log) {
+		due = s.throttleLog()
+	} else {
+		due = s.isDue(log, synced)
+	}
+	if !due {
 		return
 	}
 	s.resetAge()
@@ -64,7 +69,7 @@ func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 		return false
 	}
 	replay, quick := log.SinceSnapshot(), s.opt.QuickReplay
-	if !s.reaches(replay, quick.Steps, min(quick.Bytes, s.logRoom.Load())) {
+	if !s.reaches(replay, quick.Steps, min(quick.Bytes, s.allowance.Load().Log)) {
 		return false
 	}
 	v, ok := s.tree.TryView(0)
@@ -106,13 +111,3 @@ func (s *Snapshotter) reaches(replay storage.Backlog, steps, bytes int64) bool {
 // drawStagger returns a factor from 2/3 to 4/3 for the distance to the next snapshot. The members of an
 // ensemble log the same transactions. With equal distances, all their disks would be slow at the same time.
 func drawStagger() float64 { return (2 + 2*rand.Float64()) / 3 }
-
-// measureRoom notes how many bytes of log the disk allows between two snapshots. The logs of four
-// such distances must fit, since no purge removes them. The log's goroutine must not wait for the answer.
-func (s *Snapshotter) measureRoom() {
-	free, err := s.store.Free(s.store.LogDir())
-	if err != nil {
-		free = math.MaxInt64 // this system does not tell
-	}
-	s.logRoom.Store(free / 16)
-}

@@ -31,6 +31,7 @@ type SnapshotterOptions struct {
 	PurgeAtSnapshots bool
 	Proof            storage.Proof // of commits, in an ensemble
 	CheckInterval    time.Duration // between checks of the files; 0 is defaultCheckInterval
+	MaxLogDelay      time.Duration // of each batch, while a snapshot must make room; see throttleLog
 }
 
 // Snapshotter writes snapshots beside the log and removes old files. Use NewSnapshotter.
@@ -40,10 +41,11 @@ type Snapshotter struct {
 	tree  *tree.Tree
 
 	stagger  float64      // see drawStagger; the log's goroutine owns it
-	logRoom  atomic.Int64 // see measureRoom
+	warnedAt int64        // rolledAt at the last call of warnOfThrottling; the log's goroutine owns it
 	rolledAt atomic.Int64 // the last zxid of the most recently rolled log
 
-	lastAttempt atomic.Pointer[time.Time] // to write a snapshot; see isOld
+	lastAttempt atomic.Pointer[time.Time]         // to write a snapshot; see isOld
+	allowance   atomic.Pointer[storage.Allowance] // see measureDisks
 
 	due  chan struct{} // capacity 1: a snapshot is due
 	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
@@ -55,6 +57,7 @@ type Snapshotter struct {
 	repairs      repairState
 
 	snapshotEnded atomic.Bool // since the last call of awaitOwed
+	needsLog      atomic.Bool // a snapshot waits in covered
 
 	// busy is held while a snapshot is written or old files are removed, and by
 	// Hold.
@@ -81,6 +84,7 @@ func NewSnapshotter(store *storage.Store, t *tree.Tree, opt SnapshotterOptions) 
 	store.Log().OnFull(s.awaitOwed)
 	s.loadAge()
 	s.expire()
+	s.measureDisks()
 	s.wg.Add(2)
 	go s.snapshots()
 	go s.purges()
@@ -190,6 +194,7 @@ func (s *Snapshotter) snapshots() {
 			return
 		case <-check.C:
 			check.Reset(s.checkFiles(false))
+			s.measureDisks() // other programs use them too
 			continue
 		case <-s.due:
 		}
@@ -207,7 +212,7 @@ func (s *Snapshotter) snapshots() {
 		if s.opt.PurgeAtSnapshots && s.opt.PurgeInterval > 0 {
 			s.purge()
 		}
-		s.measureRoom()
+		s.measureDisks()
 	}
 }
 
@@ -220,10 +225,12 @@ var (
 // an ensemble the tree may be ahead of this server's log. A snapshot must not be, or the log
 // could not continue it.
 func (s *Snapshotter) covered(z proto.Zxid) error {
+	defer s.needsLog.Store(false)
 	for s.store.Log().Durable() < z {
 		if s.hurry.Load() > 0 {
 			return errAhead
 		}
+		s.needsLog.Store(true)
 		time.Sleep(time.Millisecond)
 	}
 	return nil
@@ -253,7 +260,6 @@ func (s *Snapshotter) purges() {
 }
 
 func (s *Snapshotter) expire() {
-	defer s.measureRoom()
 	if err := s.store.ExpireKept(time.Now()); err != nil {
 		s.opt.Logger.Error("failed to delete expired copies of data that a restore or resync replaced", "err", err)
 	}

@@ -204,6 +204,7 @@ func TestSnapshotOfALargeTree(t *testing.T) {
 			}
 			defer store.Close()
 			k := &Snapshotter{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
+			k.measureDisks()
 			k.resetAge()
 			n := 0
 			for ; len(k.due) == 0 && n < 2*znodes; n++ {
@@ -332,6 +333,7 @@ func TestTheLogDoesNotWaitForTheTree(t *testing.T) {
 	}
 	defer store.Close()
 	k := &Snapshotter{store: store, tree: tr, stagger: 1, due: make(chan struct{}, 1)}
+	k.measureDisks()
 	k.resetAge()
 	logged := func(zxid proto.Zxid) {
 		var b storage.Batch
