@@ -7,8 +7,10 @@ import (
 	"log/slog"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"paddock/internal/data/session"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/conn"
 	"paddock/internal/request/pipeline"
@@ -76,4 +78,33 @@ func TestRefusedHandshake(t *testing.T) {
 			t.Fatalf("%d of %d connections stay", srv.Open(), clients)
 		}
 	}
+}
+
+func TestWrongPasswordIsLoggedAtALimitedRate(t *testing.T) {
+	onVirtualTime(t, func(t *testing.T, m mode) {
+		addr, log := m.start(t, nil)
+		resume := func(id int64, password []byte) {
+			nc := connect(t, addr)
+			defer nc.Close()
+			nc.Write(frame(jute.Marshal(&proto.ConnectRequest{TimeOut: lasting, SessionID: id, Passwd: password})))
+			const expired = 4 + 37
+			if response, _ := io.ReadAll(nc); len(response) != expired {
+				t.Fatalf("the response is %x", response)
+			}
+			nc.Close()
+			synctest.Wait()
+		}
+		const id = 0x1234
+		right := session.Password(id)
+		resume(id, right[:]) // an ordinary expiry
+		if lines := log.Lines("wrong password"); len(lines) != 0 {
+			t.Errorf("with the right password: %q", lines)
+		}
+		for range 100 {
+			resume(id, make([]byte, 16))
+		}
+		if n := len(log.Lines("peer=", "sent a wrong password for session 0x1234")); n == 0 || n > 20 {
+			t.Errorf("100 attempts in a second were logged %d times", n)
+		}
+	})
 }

@@ -5,6 +5,7 @@ package pipeline
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"strconv"
 	"time"
 
 	"paddock/internal/data/session"
@@ -126,7 +127,10 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 	case id != 0:
 		// The password comes first. With Apache's server the id alone is enough to close
 		// the session's connection.
-		if !session.Verify(id, c.hello.Passwd) || !resume(c) {
+		if !session.Verify(id, c.hello.Passwd) {
+			return false, c.refuseWrongPassword()
+		}
+		if !resume(c) {
 			c.sendExpired()
 			return false, ""
 		}
@@ -198,6 +202,12 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 
 // sendExpired answers a handshake for a session that does not exist.
 func (c *Client) sendExpired() { c.sendHello(&proto.ConnectResponse{Passwd: make([]byte, 16)}, nil) }
+
+// refuseWrongPassword responds as if the session had expired, and returns the reason for the rate-limited log.
+func (c *Client) refuseWrongPassword() (why string) {
+	c.sendExpired()
+	return "sent a wrong password for session 0x" + strconv.FormatUint(uint64(c.hello.SessionID), 16)
+}
 
 func (c *Client) sendHello(r *proto.ConnectResponse, h *reply.Header) {
 	r.OldClient, r.ReadOnly = c.hello.OldClient, c.readOnly

@@ -119,7 +119,9 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 	switch {
 	case id == 0:
 		p.openLocal(c)
-	case s == nil || s.Ended() || !session.Verify(id, c.hello.Passwd):
+	case !session.Verify(id, c.hello.Passwd):
+		return false, c.refuseWrongPassword()
+	case s == nil || s.Ended():
 		c.sendExpired()
 		return false, ""
 	default:
