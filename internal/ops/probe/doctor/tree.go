@@ -51,6 +51,7 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 	e.checkZnodes(s, v)
 	e.checkOperators(s, v)
 	e.checkIsolation(s, v)
+	e.checkQuotas(s, v)
 	return rec.LastZxid, nil
 }
 
