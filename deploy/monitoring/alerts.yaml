@@ -106,6 +106,18 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "The connection limit limit.{{ $labels.rule }} on {{ $labels.job }} keeps rejecting connections."}
+      - alert: PaddockRefusesConnections
+        expr: increase(connection_rejected[5m]) > 0 and on (job, instance) paddock_ready
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has rejected connections at a server limit, such as maxClientCnxns. Run paddock doctor to find the limit and the client."}
+      - alert: PaddockQuotaRefusesWrites
+        # The counter appears with its first refusal, which increase() misses. It then has fewer samples than the server.
+        expr: >-
+          increase(quota_exceeded_error_per_namespace[5m]) > 0 and on (job, instance) paddock_ready
+          or quota_exceeded_error_per_namespace > 0 and count_over_time(quota_exceeded_error_per_namespace[5m])
+          < on (job, instance) group_left count_over_time(paddock_ready[5m])
+        labels: {severity: warning}
+        annotations: {summary: "A hard quota in /{{ $labels.key }} on {{ $labels.job }} has rejected writes. Run paddock cli listquota /{{ $labels.key }}, then fix the leak or raise the quota."}
       - alert: PaddockCertificateExpires
         expr: min by (job, instance) ({__name__=~"paddock_(client|quorum)_(certificate|authority)_seconds_left"}) < 30 * 86400
         labels: {severity: warning}

@@ -195,7 +195,8 @@ func TestDashboardAndAlerts(t *testing.T) {
 	}
 	await(`sum(zookeeper_Leader{job="paddock"}) == 3`)
 
-	// Each side of a rule's comparison has series, but for that of TLS, which is off.
+	// Each side of a rule's comparison has series, but for those of TLS and quotas, which are off.
+	withoutSeries := regexp.MustCompile(`^Paddock(Certificate|Unavailable|QuotaRefusesWrites)`)
 	var rules struct {
 		Groups []struct {
 			Rules []struct{ Name, Query string }
@@ -205,7 +206,7 @@ func TestDashboardAndAlerts(t *testing.T) {
 	comparison := regexp.MustCompile(` (?:[<>]|==|or|and on ?\(.*?\)) `)
 	for _, rule := range rules.Groups[0].Rules {
 		for _, side := range comparison.Split(rule.Query, -1) {
-			if strings.ContainsAny(side, "_{") && !strings.HasPrefix(rule.Name, "PaddockCertificate") && rule.Name != "PaddockUnavailable" {
+			if strings.ContainsAny(side, "_{") && !withoutSeries.MatchString(rule.Name) {
 				await(side)
 			}
 		}
