@@ -17,13 +17,15 @@ import (
 
 // complaints has a function for each heading of docs/operate/applications.md. It follows the page, and checks the effect.
 var complaints = map[string]func(d *drill, heading string){
+	"Choose an application's limits":               measureApplication,
+	"Set or raise a limit":                         raiseLimits,
 	"Throttle a client that overloads the cluster": holdApplication,
 	"Rate limits and connection limits":            endRule,
 	"Slow requests":                                logSlowRequests,
 	"High memory usage":                            findHolder,
 	"Too many znodes or ACLs":                      holdLeak,
 	"Too many watches":                             endWatcher,
-	"Too many sessions":                            shutHostOut,
+	"Too many sessions":                            blockApplication,
 	"Raise the data limit":                         raiseDataLimit,
 }
 
@@ -56,6 +58,41 @@ func (d *drill) addJobs(c *zk.Client, parent string, n int) error {
 		}
 	}
 	return nil
+}
+
+func measureApplication(d *drill, heading string) {
+	d.startBilling()
+	d.follow(heading)
+	d.do("zk3$ paddock top --interval 100ms localhost:2181\n…\n…  1     0  shop…\n…")
+}
+
+func raiseLimits(d *drill, heading string) {
+	c := d.startBilling()
+	d.do("zk1,zk2,zk3$ paddock admin set 'limit.shop=x509:CN=shop connections=1'\n…\nzk1$ paddock cli setquota -N 1 /shop\n…")
+	create := func() error {
+		_, err := c.Create(d.t.Context(), "/shop/more", nil, zk.OpenACL, 0)
+		return err
+	}
+	if err := create(); !errors.Is(err, zk.ErrQuotaExceeded) || d.admits(3, "shop") {
+		d.t.Fatalf("the low limits do not apply: %v", err)
+	}
+	d.follow(heading)
+	must(d.t, create())
+	if !d.admits(3, "shop") {
+		d.t.Error("a second connection is still refused")
+	}
+}
+
+// admits reports whether a host accepts a session with a client's certificate.
+func (d *drill) admits(host int, name string) bool {
+	ctx, cancel := context.WithTimeout(d.t.Context(), testutil.Patience)
+	defer cancel()
+	c, err := zk.Connect(ctx, d.address(host), d.as(name, zk.WithConnectRounds(1))...)
+	if err != nil {
+		return false
+	}
+	c.Close()
+	return true
 }
 
 func holdApplication(d *drill, heading string) {
@@ -108,24 +145,16 @@ func endWatcher(d *drill, heading string) {
 	d.do("zk1$ paddock cli stat /billing/watcher\nNode does not exist…\n$ echo $?\n1")
 }
 
-func shutHostOut(d *drill, heading string) {
-	c := d.startBilling()
-	identities, err := c.WhoAmI(d.t.Context())
-	must(d.t, err)
-	for _, id := range identities {
-		if id.Scheme == acl.IP {
-			d.values["10.2.0.7"] = id.User
-		}
-	}
+// All of the test's clients have the same address.
+func blockApplication(d *drill, heading string) {
+	d.startBilling()
 	d.follow(heading)
-	ctx, cancel := context.WithTimeout(d.t.Context(), testutil.Patience)
-	defer cancel()
 	for _, host := range d.hosts {
-		if c, err := zk.Connect(ctx, d.address(host), d.as("shop", zk.WithConnectRounds(1))...); err == nil {
-			c.Close()
-			d.t.Errorf("zk%d admits the host", host)
+		if d.admits(host, "shop") {
+			d.t.Errorf("zk%d admits the application", host)
 		}
 	}
+	d.do("zk1,zk2,zk3$ paddock cli -tls-keystore pki/backup.pem ls /zookeeper\n[config, quota]")
 	d.do("zk1,zk2,zk3$ paddock admin reset limit.leak\n…")
 }
 
