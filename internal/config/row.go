@@ -77,6 +77,9 @@ type row struct {
 	doc    string
 	// live keys may change while the server runs: see Config.Changed.
 	live bool
+	// protects is the value, or AnyValue, without which a server is more open or has no superuser.
+	// The container and the Helm chart must not lose such a setting: see Protections.
+	protects string
 	// secret values are masked in messages.
 	secret bool
 	bind   func(*Config) any   // returns a pointer to the field; nil if the key has none

@@ -3,6 +3,8 @@
 package config
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 
 	"paddock/internal/consensus/quorum"
@@ -10,17 +12,44 @@ import (
 	"paddock/proto"
 )
 
+// These characters are legal in a znode's name, so they count as mistakes only at its edge: /app:v1 is valid.
+var (
+	wrongSeparator = regexp.MustCompile(`([;:|，；、])\s*(/|$)`)
+	strayQuote     = regexp.MustCompile("(^|/)[\"'`]|[\"'`](/|$)")
+)
+
 // checkSubtrees refuses a value of acl.subtrees that would not protect what it seems to.
 func checkSubtrees(value string) string {
 	for _, pattern := range quorum.SplitList(value) {
-		path := strings.TrimSuffix(pattern, "/*")
-		switch {
-		case pattern == "/*":
-		case pattern == "/" || strings.HasPrefix(path+"/", proto.ZookeeperPath+"/"):
-			return "must not contain /, /zookeeper or a path below it; /* lists every other top-level znode"
-		case path == "/" || znodepath.Problem(path) != "" || strings.ContainsAny(path, "* "):
-			return "must be comma-separated paths without spaces, such as /shop,/teams/*; only the last name can be *"
+		if reason := checkSubtree(pattern); reason != "" {
+			return reason
 		}
+	}
+	return ""
+}
+
+func checkSubtree(pattern string) string {
+	const form = "must be comma-separated paths, such as /shop,/teams/*"
+	path := strings.TrimSuffix(pattern, "/*")
+	separator := wrongSeparator.FindStringSubmatch(pattern)
+	switch {
+	case pattern == "/*":
+	case pattern == "/" || strings.HasPrefix(path+"/", proto.ZookeeperPath+"/"):
+		return "must not contain /, /zookeeper or a path below it; /* lists every other top-level znode"
+	case separator != nil:
+		return fmt.Sprintf("%s: %q is not a separator", form, separator[1])
+	case strayQuote.MatchString(pattern):
+		return form + ": remove the quotes"
+	case strings.Contains(path, " "):
+		return form + ": a path must not contain a space"
+	case !strings.HasPrefix(path, "/"):
+		return form + ": a path must start with /"
+	case strings.HasSuffix(path, "/"):
+		return form + ": a path must not end with /"
+	case strings.Contains(path, "*"):
+		return form + ": only the whole last name can be *"
+	case znodepath.Problem(path) != "":
+		return form + ": " + znodepath.Problem(path)
 	}
 	return ""
 }

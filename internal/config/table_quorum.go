@@ -12,7 +12,7 @@ type QuorumSecurity struct {
 
 func quorumSecuritySection() section {
 	return section{title: "Security between servers", fate: ensemble, rows: []row{
-		{key: "sslQuorum", kind: boolean, spell: fileOnly, def: "false",
+		{key: "sslQuorum", protects: "true", kind: boolean, spell: fileOnly, def: "false",
 			bind: func(c *Config) any { return &c.Ensemble.Security.TLS },
 			doc:  "Use [TLS between servers](../security/quorum-security.md#tls)."},
 		{key: "portUnification", kind: boolean, spell: fileOnly, def: "false",
@@ -21,10 +21,10 @@ func quorumSecuritySection() section {
 		{key: "quorum.auth.enableSasl", kind: boolean, spell: fileOnly, def: "false",
 			bind: func(c *Config) any { return &c.Ensemble.Security.SASL },
 			doc:  "Let other servers authenticate with [SASL](../security/quorum-security.md#sasl)."},
-		{key: "quorum.auth.learnerRequireSasl", kind: boolean, spell: fileOnly, def: "false",
+		{key: "quorum.auth.learnerRequireSasl", protects: "true", kind: boolean, spell: fileOnly, def: "false",
 			bind: func(c *Config) any { return &c.Ensemble.Security.LearnerRequiresSASL },
 			doc:  "Authenticate on outgoing connections."},
-		{key: "quorum.auth.serverRequireSasl", kind: boolean, spell: fileOnly, def: "false",
+		{key: "quorum.auth.serverRequireSasl", protects: "true", kind: boolean, spell: fileOnly, def: "false",
 			bind: func(c *Config) any { return &c.Ensemble.Security.ServerRequiresSASL },
 			doc:  "Refuse servers that do not authenticate."},
 		{key: "quorum.auth.learner.saslLoginContext", kind: text, spell: fileOnly, def: "QuorumLearner",

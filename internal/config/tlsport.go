@@ -63,8 +63,9 @@ func securePortTable() []section {
 		{key: "ssl.authProvider", def: "x509", empty: "it names no scheme", bind: func(c *Config) any { return &c.X509.Provider },
 			doc: "Authentication scheme for client certificates. With client TLS enabled, " +
 				"the server refuses to start with any value but `x509`, because it cannot load Java classes."},
-		{key: "X509AuthenticationProvider.superUser", bind: func(c *Config) any { return &c.X509.SuperUser },
-			doc: "The `x509` identity that bypasses all ACL checks."},
+		{key: "X509AuthenticationProvider.superUser", protects: AnyValue,
+			bind: func(c *Config) any { return &c.X509.SuperUser },
+			doc:  "The `x509` identity that bypasses all ACL checks."},
 		{key: certID + "Type", def: "SDN", check: anyCase("SDN", "SAN"), empty: "the subject is the identity",
 			bind: func(c *Config) any { return &c.X509.IDType },
 			doc:  "The `x509` identity is the subject (`SDN`), or comes from a subject alternative name (`SAN`)."},
