@@ -16,7 +16,7 @@ import (
 	"paddock/internal/consensus/quorum"
 )
 
-const operatorsKey = "admin.operators"
+const operatorsKey, subtreesKey = "admin.operators", "acl.subtrees"
 
 var (
 	// closing matches the lines of security whose keys do not sound like it.
@@ -33,7 +33,8 @@ var (
 // closes reports whether a setting is one of security.
 func closes(key, value string) bool {
 	line := key + "=" + value
-	return (security.MatchString(key) || config.IsSecret(key) || closing.MatchString(line)) && !harmless.MatchString(line)
+	mayClose := security.MatchString(key) || config.IsSecret(key) || closing.MatchString(line)
+	return config.Protects(key, value) || mayClose && !harmless.MatchString(line)
 }
 
 // applies reports whether a setting holds even if zoo.cfg lacks it.
@@ -145,6 +146,11 @@ func same(key, file, asked string) bool {
 		return filepath.Clean(file) == filepath.Clean(asked)
 	case key == "dynamicConfigFile": // each reconfig writes another
 		return true
+	case key == subtreesKey:
+		entries := func(list string) []string {
+			return slices.Compact(slices.Sorted(slices.Values(quorum.SplitList(list))))
+		}
+		return slices.Equal(entries(file), entries(asked))
 	case strings.EqualFold(asked, "true") || strings.EqualFold(asked, "false"):
 		return strings.EqualFold(file, asked)
 	}

@@ -55,6 +55,13 @@ func TestVariablesBesideAnExistingFile(t *testing.T) {
 		"by a switch":      {extra + "sessionRequireClientSASLAuth=false", "ZOO_ENABLE_AUTH=yes" + users, "refused: ZOO_ENABLE_AUTH and FILE", ""},
 		"another password": {extra + "saslUser.a=hush1", extra + "saslUser.a=hush2", "refused: ZOO_CFG_EXTRA and FILE give saslUser.a", ""},
 		"the admin server": {"", "ZOO_ADMINSERVER_ENABLED=false", "refused: ZOO_ADMINSERVER_ENABLED and FILE", ""},
+		"isolated later":   {"", extra + "acl.subtrees=/*", "", "acl.subtrees=/*"},
+		"other subtrees":   {extra + "acl.subtrees=/a", extra + "acl.subtrees=/b", "refused: ZOO_CFG_EXTRA and FILE", ""},
+		"the same list":    {extra + `acl.subtrees=/a,\u0020/b`, extra + "acl.subtrees=/b,/a", "", ""},
+		"no subtrees": {extra + "acl.subtrees=/a", extra + "acl.subtrees=",
+			"ZOO_CFG_EXTRA has no effect on acl.subtrees", "acl.subtrees=/a"},
+		"two lists": {"", extra + "acl.subtrees=/a+acl.subtrees=/b",
+			"ZOO_CFG_EXTRA sets acl.subtrees more than once", "acl.subtrees=/b"},
 		"a pod's restart": {"ZOO_OPERATOR_PASSWORD=old " + extra + "members.found=true+admin.operators=ip:192.0.2.1",
 			"ZOO_OPERATOR_PASSWORD=secret " + extra + "members.found=false+admin.operators=ip:192.0.2.1", "",
 			"members.found=false admin.operators=digest:operator:7jWRZ6rRChO2XKqMVWLii1hb7YQ=,ip:192.0.2.1"},
@@ -78,6 +85,19 @@ func TestVariablesBesideAnExistingFile(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestProtectionsApplyBesideAnExistingFile(t *testing.T) {
+	file := put(t, filepath.Join(t.TempDir(), "zoo.cfg"), "dataDir=./unused\nclientPort=2181\n")
+	for key, value := range config.Protections() {
+		s, err := Read([]string{"ZOO_CONF_DIR=" + filepath.Dir(file), "ZOO_CFG_EXTRA=" + key + "=" + value})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Defaults()[key]; got != value {
+			t.Errorf("%s is %q, want %q", key, got, value)
+		}
 	}
 }
 

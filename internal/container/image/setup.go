@@ -64,6 +64,7 @@ func read(environ []string, root string) (*Setup, error) {
 	s.confluent()
 	s.checkRestore()
 	s.checkUnknown()
+	s.checkSubtrees()
 	if strings.Contains(s.vars["ZOO_LOG4J_PROP"], "ROLLINGFILE") {
 		s.Warnings = append(s.Warnings, "ZOO_LOG4J_PROP has no effect; to write a log file, set log.toFile=true")
 	}

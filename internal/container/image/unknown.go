@@ -83,7 +83,8 @@ func (s *Setup) checkUnknown() {
 			value = fmt.Sprint(on)
 		}
 		names := name + " " + meant + " " + key
-		if closing.MatchString(key+"="+value) && closes(key, value) || security.MatchString(names) && !asksNothing(names, value) {
+		protects := config.Protects(key, value) || closing.MatchString(key+"="+value) && closes(key, value)
+		if protects || security.MatchString(names) && !asksNothing(names, value) {
 			s.refuse("%s is not supported, which might leave the server unsecured: remove it%s", name, hint)
 		} else {
 			s.Warnings = append(s.Warnings, name+" is not a known variable and has no effect"+hint)
