@@ -76,7 +76,7 @@ autopurge:
   # Number of snapshots to keep. Setting it disables time-based retention, unless "configuration" sets autopurge.history.
   snapRetainCount: null
 # Additional zoo.cfg settings, one KEY=VALUE per line. They override the settings generated from other values. Settings that
-# the chart manages, such as server.N, dataDir and clientPort, are rejected.
+# the chart manages, such as server.N, dataDir and clientPort, are rejected. A new value replaces all earlier lines.
 configuration: ""
 # JVM flags from an Apache ZooKeeper deployment. paddock applies the -D system properties. -Xmx does not cap memory, but can
 # lower the threshold of the memory warning.

@@ -76,6 +76,12 @@ trustStore.location: {{ $dir }}ca.crt
     {{- if regexMatch `^((server|group|weight|members)\..*|dataDir|dataLogDir|clientPort|dynamicConfigFile|standaloneEnabled|admin\.(serverPort|enableServer))$` $key -}}
       {{- fail (printf "configuration: the chart decides on %s. Remove the line: this value adds to zoo.cfg, and does not replace it" $key) -}}
     {{- end -}}
+    {{- if contains "acl.subtrees=" $pair._1 -}}
+      {{- fail (printf "configuration: acl.subtrees is part of the value of %s. Give it a line of its own, as with | instead of > in YAML" $key) -}}
+    {{- end -}}
+    {{- if and (eq $key "acl.subtrees") (hasKey $keys $key) (ne (get $keys $key) (trim $pair._1)) -}}
+      {{- fail "configuration: acl.subtrees has several lines, and only the last would apply. Write one comma-separated list" -}}
+    {{- end -}}
     {{- $_ := set $keys $key (trim $pair._1) -}}
   {{- end -}}
 {{- end -}}

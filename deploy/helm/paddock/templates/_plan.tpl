@@ -98,6 +98,7 @@ voters: "{{ sub (regexFindAll `\S+` $env.ZOO_SERVERS.value -1 | len) $observers 
 observers: "{{ $observers }}"
 operator: {{ dig "ZOO_OPERATOR_PASSWORD" "valueFrom" "secretKeyRef" "name" "" $env | quote }}
 operatorsOnly: {{ eq (get $keys "admin.operatorsOnly" | toString | lower) "true" }}
+protectedBy: {{ include "paddock.settings" $server.env | fromJson | include "paddock.protectedBy" }}
 clientAuth: "{{ hasKey $env "ZOO_SERVER_USERS" }}"
 clientTLS: "{{ contains `"client-tls"` (toJson $server.ports) }}"
 resizes: {{ and (hasKey $env "ZOO_STATEFULSET") (contains `"/record"` (toJson $server.volumeMounts)) }}

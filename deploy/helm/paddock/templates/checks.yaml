@@ -101,10 +101,12 @@
 {{- end -}}
 
 {{- /* "helm upgrade" with any --set forgets the earlier values. That must not open the servers. */ -}}
-{{- $demands := include "paddock.variables" (list . $plan 1) | include "paddock.demands" | fromYaml -}}
+{{- $variables := include "paddock.variables" (list . $plan 1) -}}
+{{- $demands := include "paddock.demands" $variables | fromYaml -}}
+{{- $settings := fromYamlArray $variables | include "paddock.settings" | fromJson -}}
 {{- $loginGiven := or (kindIs "bool" $v.auth.client.required) (and (eq (get $plan.present "clientAuth") "true") (not $v.auth.client.enabled)) -}}
 {{- $kept := dict
-    "admin.operatorsOnly" (or (kindIs "bool" $v.admin.operatorsOnly) (hasKey $keys "admin.operatorsOnly") (not $plan.present.operatorsOnly))
+    "admin.operatorsOnly" (or (kindIs "bool" $v.admin.operatorsOnly) (hasKey $settings "admin.operatorsOnly") (not $plan.present.operatorsOnly))
     "auth.client.required" (or $loginGiven $demands.login (not $plan.present.login))
     "auth.client.enabled" (or (kindIs "bool" $v.auth.client.enabled) (and (ne (get $plan.old "ZOO_ENABLE_AUTH") "yes") (ne (get $plan.present "clientAuth") "true")))
     "auth.quorum.enabled" (or $v.auth.quorum.enabled (ne (get $plan.old "ZOO_ENABLE_QUORUM_AUTH") "yes"))
@@ -139,4 +141,30 @@
       {{- end -}}
     {{- end -}}
   {{- end -}}
+{{- end -}}
+
+{{- /* A new value of configuration replaces all its lines. A key counts as kept if any value decides on it. */ -}}
+{{- $loginDecided := or $loginGiven $demands.login -}}
+{{- $decided := dict
+    "admin.operatorsOnly" (kindIs "bool" $v.admin.operatorsOnly)
+    "enforce.auth.enabled" $loginDecided
+    "sessionRequireClientSASLAuth" $loginDecided
+    "quorum.auth.learnerRequireSasl" (kindIs "bool" $v.auth.quorum.enabled)
+    "quorum.auth.serverRequireSasl" (kindIs "bool" $v.auth.quorum.enabled)
+    "sslQuorum" (kindIs "bool" $v.tls.quorum.enabled) -}}
+{{- /* The chart's own default for this key is no decision. */ -}}
+{{- if not (tpl ($v.configuration | default "") . | regexMatch `(?m)^\s*admin\.control\.enabled\s*=`) -}}
+  {{- $_ := unset $settings "admin.control.enabled" -}}
+{{- end -}}
+{{- $lost := list -}}
+{{- $offLines := list -}}
+{{- range $key, $off := $plan.present.protectedBy -}}
+  {{- if not (or (hasKey $settings $key) (get $decided $key)) -}}
+    {{- $lost = append $lost $key -}}
+    {{- $offLines = append $offLines (printf "\"%s=%s\"" $key $off) -}}
+  {{- end -}}
+{{- end -}}
+{{- with $lost -}}
+  {{- fail (printf "%s: the running servers have this, and the values leave it out. A new configuration or jvmFlags replaces the earlier one, even with --reset-then-reuse-values, so repeat what it contained. To drop it on purpose, add to configuration: %s"
+      (join ", " .) (join ", " $offLines)) -}}
 {{- end -}}
