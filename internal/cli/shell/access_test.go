@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 	"paddock/zktest"
@@ -63,7 +64,6 @@ func TestCopiesWarnOfOpenZnodes(t *testing.T) {
 		"cp":             {"cp /open /closed/a/b", "", "/closed/a"},
 		"mv":             {"mv /open /closed/a/b", "", "/closed/a"},
 		"open source":    {"cp /open /closed/a", "", "/closed/a"},
-		"overwritten":    {"cp -f /open /closed", "", "/closed"},
 		"closed source":  {"import -", start + `{"path":"/closed/a",` + acl + `}]}`, ""},
 		"open in effect": {"import -", "/open=a=x", ""},
 		"--no-acl":       {"import --no-acl -", "/closed=a=x", ""},
@@ -75,6 +75,31 @@ func TestCopiesWarnOfOpenZnodes(t *testing.T) {
 			_, stderr, status := lines(t, tt.input, split("-server "+addr+" -auth digest:ops:secret "+tt.command)...)
 			_, rest, _ := strings.Cut(stderr, "their parents are protected: ")
 			if got, _, _ := strings.Cut(rest, "\n"); status != exitOK || got != tt.want {
+				t.Errorf("%s: status %d, %q", name, status, stderr)
+			}
+		})
+	}
+}
+
+func TestCopiesWarnOfReopenedZnodes(t *testing.T) {
+	const reopened = subtree.WarnReopened + " (to avoid this"
+	const topLevel = "top-level znodes get an ACL that is open to all, although the root is protected: /new\n"
+	for name, tt := range map[string]struct{ command, input, want string }{
+		"overwritten":   {"cp -f /open /shop", "", reopened},
+		"made readable": {"cp -f /public /shop", "", reopened},
+		"recreated":     {"import -", "-/shop\n/shop=a=x", reopened},
+		"-k":            {"cp -k /open /shop", "", ""},
+		"--no-acl":      {"cp -f --no-acl /open /shop", "", ""},
+		"closed":        {"cp -f /shop /open", "", ""},
+		"top level":     {"cp /open /new", "", topLevel},
+	} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t, zktest.WithSetting("acl.subtrees", "/*")).Addr()
+			asOperator(t, addr, "create /shop x auth::cdrwa", "create /open y",
+				"create /public x auth::cdrwa,world:anyone:r", "setAcl / auth::cdrwa,world:anyone:r")
+			_, stderr, status := lines(t, tt.input, split("-server "+addr+" -auth digest:ops:secret "+tt.command)...)
+			warns := strings.Contains(stderr, "warning")
+			if status != exitOK || !strings.Contains(stderr, tt.want) || warns != (tt.want != "") {
 				t.Errorf("%s: status %d, %q", name, status, stderr)
 			}
 		})
@@ -114,6 +139,38 @@ func TestSetACLHandsOverAListedZnode(t *testing.T) {
 		asOperator(t, addr, "create /app x auth::cdrwa", "create /app/a", "create /app/a/b x auth::cdrwa",
 			"setAcl -R /app world:anyone:r")
 		diff(t, succeed(t, addr, "get", "/app/a/b"), "x\n")
+	})
+}
+
+// These are the steps of docs/security/isolation.md#manage-an-application-in-aclsubtrees.
+func TestLifeOfAnIsolatedApplication(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t, zktest.WithSetting("acl.subtrees", "/*,/shop/public")).Addr()
+		const first, second, stranger = "-auth digest:a:a ", "-auth digest:b:b ", ""
+		const dump = `{"format":1,"root":"/shop","znodes":[` +
+			`{"path":"/shop","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]},{"path":"/shop/db"}]}`
+		for _, step := range []struct {
+			command string
+			status  int
+		}{
+			{first + "create /shop '' auth::cdrwa", exitOK},
+			{first + "import -k - /shop", exitOK},
+			{first + "get /shop/db", exitOK},
+			{stranger + "get /shop/db", exitFailed},
+			{first + "create /shop/public '' auth::cdrwa,world:anyone:r", exitOK},
+			{first + "create /shop/public/price 7", exitOK},
+			{stranger + "get /shop/public/price", exitOK},
+			{stranger + "set /shop/public/price 0", exitFailed},
+			{first + second + "setAcl /shop auth::cdrwa", exitOK},
+			{first + second + "setAcl /shop/public auth::cdrwa,world:anyone:r", exitOK},
+			{second + "setAcl /shop auth::cdrwa", exitOK},
+			{first + "get /shop/db", exitFailed},
+			{second + "deleteall /shop", exitOK},
+		} {
+			if _, stderr, status := lines(t, dump, split("-server "+addr+" "+step.command)...); status != step.status {
+				t.Fatalf("%s: status %d, %q", step.command, status, stderr)
+			}
+		}
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
 	"paddock/zk"
 )
@@ -60,6 +61,9 @@ func (p *Plan) compareACLs(context.Context) error {
 		case e == nil, have == nil, slices.Equal(have, e.before):
 		case slices.Equal(have, e.after), slices.Equal(have, acl.Redact(e.after)):
 			j.RevertACL(e.before)
+			if subtree.Reopens(have, e.before) {
+				p.warn(warnReopened, j.path)
+			}
 		case !slices.Equal(have, acl.Redact(e.before)):
 			p.warn(warnACLChanged, j.path)
 		}

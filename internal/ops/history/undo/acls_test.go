@@ -58,7 +58,7 @@ func TestUndoOfACLs(t *testing.T) {
 		app.do(remove(r+"/recreated"), zk.CreateOp(r+"/recreated", nil, otherACL, 0))
 		s.do(setACL(r+"/between", wrongACL))
 
-		s.apply(s.changedACLs(since, s.c.SessionID()), Options{}, warnACLChanged+": "+r+"/fixed")
+		s.apply(s.changedACLs(since, s.c.SessionID()), Options{}, warnACLChanged+": "+r+"/fixed", warnReopened)
 		delete(want, "/deleted")
 		for name, list := range want {
 			s.expectACL(r+name, list)
@@ -81,7 +81,7 @@ func TestUndoOfAnACLAndAValue(t *testing.T) {
 		_, err = NewPlan(s.ctx, s.connect(""), target, Options{})
 		s.expectError(err, "log in as")
 
-		s.apply(target, Options{})
+		s.apply(target, Options{}, warnReopened+": "+s.root)
 		s.expect(s.root, "", 2)
 		s.expectACL(s.root, zk.OpenACL)
 	})
@@ -130,11 +130,11 @@ func TestUndoOfSystemACLs(t *testing.T) {
 					s.do(setACL(path, wrongACL))
 				}
 				s.do(set("/zookeeper/kept", "new"), remove("/zookeeper/gone"))
-				s.apply(s.at("/", then), Options{}, warnSystemACL)
+				s.apply(s.at("/", then), Options{}, warnSystemACL, warnReopened)
 
 				target, err := Find(s.ctx, s.files(), q, kinds)
 				s.must(err)
-				s.apply(target, Options{})
+				s.apply(target, Options{}, warnReopened)
 				for path, list := range want {
 					s.expectACL(path, list)
 				}
@@ -150,7 +150,7 @@ func TestUndoOfACLsNeedsNoReadPermission(t *testing.T) {
 		s := newSite(t)
 		since := s.now()
 		s.do(setACL(s.root, world(zk.PermAdmin)))
-		s.apply(s.changedACLs(since), Options{})
+		s.apply(s.changedACLs(since), Options{}, warnReopened)
 		s.expectACL(s.root, zk.OpenACL)
 	})
 }

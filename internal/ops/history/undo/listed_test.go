@@ -47,3 +47,15 @@ func TestUndoBelowAListedZnodeThatRefusesTheSession(t *testing.T) {
 		}
 	})
 }
+
+func TestRollbackWarnsOnlyIfItOpensAZnode(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newPrivateSite(t, map[string]string{"acl.subtrees": "/shop"})
+		s.do(create("/shop", ""), create("/shop/a", ""))
+		open := s.now()
+		s.do(setACL("/shop", own(zk.PermAll)))
+		closed := s.now()
+		s.apply(s.at("/shop", open), Options{}, warnReopened+": /shop")
+		s.apply(s.at("/shop", closed), Options{})
+	})
+}

@@ -72,6 +72,7 @@ const (
 		"which only a session with the admin permission can see"
 	warnUnknown = "the source lacks the latest transactions, " +
 		"so recent sequence numbers may repeat (use the server's own data directory to avoid this)"
+	warnReopened  = subtree.WarnReopened + " (setAcl closes them again)"
 	warnSlowCount = "restoring sequence counters takes several transactions, " +
 		"and clients can get duplicate sequence numbers until it finishes"
 )
@@ -109,7 +110,7 @@ func (p *Plan) notef(format string, args ...any) {
 // Moments returns the first and the last change that the plan undoes, or twice the moment that it restores.
 func (p *Plan) Moments() (from, to past.Point) { return p.target.from, p.target.to }
 
-// Warnings says where the result falls short of the target.
+// Warnings says where the result falls short of the target, and which znodes it opens.
 func (p *Plan) Warnings() (texts []string) {
 	texts = slices.Clone(p.target.warnings)
 	for _, text := range slices.Sorted(maps.Keys(p.warnings)) {
@@ -231,6 +232,9 @@ func (p *Plan) compareExisting(j *job) {
 		newData, newACL = !sameData, !sameACL && !hidden
 		if hidden && (recreated || j.aversion != j.have.Stat.Aversion) {
 			p.warn(warnHiddenACL, j.path)
+		}
+		if newACL && subtree.Reopens(j.have.ACL, j.acl) {
+			p.warn(warnReopened, j.path)
 		}
 	} else {
 		newACL = recreated && p.unfinished(j.acl, j.have.ACL) // an earlier run stopped halfway

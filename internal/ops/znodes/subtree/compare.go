@@ -117,7 +117,8 @@ func (p *Copy) decide(ctx context.Context, slots []*slot) error {
 }
 
 func (s *slot) read(ctx context.Context, c *zk.Client) error {
-	w := walker{c: c, Reading: Reading{Levels: 1, Data: s.want != nil, ACL: s.want != nil && s.want.ACL != nil}}
+	mayGetACL := s.doomed || s.want != nil && s.want.ACL != nil
+	w := walker{c: c, Reading: Reading{Levels: 1, Data: s.want != nil, ACL: mayGetACL}}
 	n := &Node{Path: s.path}
 	err := w.read(ctx, n)
 	if err == nil && w.Data && !w.ACL && s.want.Counter > Counter(n.Stat) {
@@ -172,6 +173,25 @@ func opens(list []zk.ACL, withheldBefore int32) bool {
 	return withheld(list)&zk.PermWrite == 0 && withheldBefore&^withheld(list) != 0
 }
 
+// WarnReopened is the warning about znodes for which Reopens is true.
+const WarnReopened = "existing znodes are opened to everyone, with their subtrees if acl.subtrees lists them"
+
+// Reopens reports whether replacing the ACL old with list gives world:anyone a permission.
+func Reopens(old, list []zk.ACL) bool { return acl.PermsOfWorld(list)&^acl.PermsOfWorld(old) != 0 }
+
+// noteOpened records s for Warnings if creating it with list leaves it unprotected.
+func (p *Copy) noteOpened(s *slot, list []zk.ACL) {
+	switch {
+	case s.found != nil && Reopens(s.found.ACL, list): // the dump deletes it first
+		p.reopened.Add(s.path)
+	case !p.createsOpen(s) || !opens(list, s.parent.withheld):
+	case s.depth == 1 && p.plan.Client.Chroot() == "":
+		p.openedTop.Add(s.path)
+	default:
+		p.opened.Add(s.path)
+	}
+}
+
 // place adds the steps that make s and its ancestors exist as they are wanted.
 func (p *Copy) place(s *slot) error {
 	if s == nil || s.placed {
@@ -188,9 +208,7 @@ func (p *Copy) place(s *slot) error {
 		if st.Create = true; st.ACL == nil {
 			st.ACL = zk.OpenACL
 		}
-		if p.createsOpen(s) && opens(st.ACL, s.parent.withheld) {
-			p.opened.Add(s.path)
-		}
+		p.noteOpened(s, st.ACL)
 		if s.parent != nil && s.parent.step >= 0 {
 			p.children[s.parent.step]++
 		}
@@ -222,8 +240,8 @@ func (p *Copy) update(s *slot, st *step) error {
 		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
 	default:
 		st.NewData, st.NewACL = s.differs, newACL
-		if newACL && opens(s.want.ACL, withheld(s.found.ACL)) {
-			p.opened.Add(s.path)
+		if newACL && Reopens(s.found.ACL, s.want.ACL) {
+			p.reopened.Add(s.path)
 		}
 	}
 	if st.Seen, st.Counter = s.found.Versions(), max(0, st.Counter-Counter(s.found.Stat)); ephemeral {

@@ -73,7 +73,11 @@ type Copy struct {
 	children []int32 // how many new ones each of writes gets
 	below    []int32 // the Write.needsBelow of each of writes
 	source   *Dump   // of a move
-	opened   Some    // znodes that get an open ACL, although they or their parents are protected
+
+	// The znodes that the copy opens.
+	reopened  Some // existing ones
+	opened    Some // new ones whose parents are protected
+	openedTop Some // the same at the top level, where no ancestor can be listed
 }
 
 // A step is what a Copy stores of a Write. Its Seen is of the target, and its Counter is how far that is behind.
@@ -157,9 +161,18 @@ func (p *Copy) Summary() Summary { return p.plan.Summary() }
 
 // Warnings describes the znodes that the copy leaves unprotected, and a high cost.
 func (p *Copy) Warnings() (texts []string) {
-	if p.opened.Count > 0 {
-		texts = append(texts, "znodes get an ACL that is open to all (unless acl.subtrees lists a closed ancestor), "+
-			"although they or their parents are protected: "+p.opened.String())
+	for _, w := range []struct {
+		znodes Some
+		text   string
+	}{
+		{p.reopened, WarnReopened + " (to avoid this, keep existing znodes with -k, or leave ACLs out with --no-acl)"},
+		{p.openedTop, "top-level znodes get an ACL that is open to all, although the root is protected"},
+		{p.opened, "znodes get an ACL that is open to all (unless acl.subtrees lists a closed ancestor), " +
+			"although their parents are protected"},
+	} {
+		if w.znodes.Count > 0 {
+			texts = append(texts, w.text+": "+w.znodes.String())
+		}
 	}
 	if text := p.plan.Cost().Warning(); text != "" {
 		texts = append(texts, text)

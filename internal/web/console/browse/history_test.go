@@ -188,6 +188,10 @@ func TestUndoOfAnACL(t *testing.T) {
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": bad}).Want(http.StatusOK, "nothing to change")
 		s.SetACL("/a", []zk.ACL{ann, host(zk.PermAll)})
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": later}).Want(http.StatusConflict, "same entries")
+		s.Create("/b", "")
+		closing := s.SetACL("/b", zk.CreatorAllACL)
+		s.ann.Do("POST", route, object{"path": "/b", "zxid": closing, "dryRun": true}).
+			Want(http.StatusOK, "opened to everyone")
 		s.ann.Do("POST", route, object{"path": "/a", "zxid": created}).Want(http.StatusBadRequest)
 		s.Remove("/a")
 		s.Create("/a", "")

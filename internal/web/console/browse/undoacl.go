@@ -60,6 +60,9 @@ func undoACL(r request, b *aclUndoing) error {
 		if !r.keepsControl(planned) {
 			p.Warnings = append(p.Warnings, lockOut)
 		}
+		if subtree.Reopens(present, planned) {
+			p.Warnings = append(p.Warnings, subtree.WarnReopened+": "+b.Path)
+		}
 	}
 	return r.carryOut(p, b.consent, func() error {
 		if p.Total == 0 {
