@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"paddock/internal/config/shellenv"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -96,7 +98,7 @@ func (s *shell) withHint(ctx context.Context, cmd *command, a *arguments, err er
 	case zk.ErrNotEmpty:
 		hint = fmt.Sprintf("`deleteall %s` deletes the znode and all below it. With -n it only lists them.", s.quote(e.Path))
 	case zk.ErrNoAuth:
-		hint = permissionHint(cmd, e)
+		hint = s.permissionHint(ctx, cmd, e)
 	case zk.ErrInvalidACL:
 		if endsWithAuthACL(a.words) && len(s.login.As(s.added...).Digests()) == 0 {
 			hint = "The scheme auth needs a login. " + loginHint
@@ -160,14 +162,33 @@ func (s *shell) isMissing(ctx context.Context, path string) bool {
 	return err == nil && !exists
 }
 
-func permissionHint(cmd *command, e *zk.Error) string {
-	switch {
-	case cmd.name == "reconfig":
+func (s *shell) permissionHint(ctx context.Context, cmd *command, e *zk.Error) string {
+	switch cmd.name {
+	case "reconfig":
 		return "Only the super user may change the members, unless the ACL of /zookeeper/config names others. " + loginHint
-	case cmd.name == "create", cmd.name == "delete":
-		return fmt.Sprintf("The ACL of the parent %s does not allow that. %s", path.Dir(e.Path), loginHint)
+	case "create", "delete":
+		parent := path.Dir(e.Path)
+		return fmt.Sprintf("The ACL of the parent %s%s does not allow that. %s",
+			parent, s.listedClause(ctx, "or", parent), loginHint)
 	}
-	return "An ACL does not allow that. `whoami` shows who you are. " + loginHint
+	return fmt.Sprintf("An ACL%s does not allow that. `whoami` shows who you are. %s",
+		s.listedClause(ctx, "possibly", e.Path), loginHint)
+}
+
+// listedClause returns a clause about the listed znode above a path, or "" if there is none.
+// It uses only the setting and the path, so it does not reveal which znodes exist.
+func (s *shell) listedClause(ctx context.Context, conjunction, at string) string {
+	ask := s.login.Words(target.ProbeTime)
+	ask.Dial = s.login.NetDial()
+	patterns, err := ask.Subtrees(ctx, s.c.Server())
+	if err != nil {
+		return fmt.Sprintf(" (%s that of an ancestor in acl.subtrees)", conjunction)
+	}
+	listed := acl.NewSubtrees(patterns).ListedAncestor(path.Join(s.c.Chroot(), at))
+	if listed == "" {
+		return ""
+	}
+	return fmt.Sprintf(" (%s that of %s, which acl.subtrees lists)", conjunction, listed)
 }
 
 func (s *shell) versionHint(cmd *command, path string) string {

@@ -93,6 +93,29 @@ func TestHints(t *testing.T) {
 	})
 }
 
+func TestHintsNameTheListedZnode(t *testing.T) {
+	const listed = "that of /shop, which acl.subtrees lists)"
+	for name, tc := range map[string]struct{ whitelist, chroot, command, want string }{
+		"create":          {"conf", "", "create /shop/a/b", "parent /shop/a (or " + listed},
+		"missing parent":  {"conf", "", "create /shop/none/b", "parent /shop/none (or " + listed},
+		"read":            {"conf", "", "get /shop/a", "(possibly " + listed},
+		"missing znode":   {"conf", "", "get /shop/none", "(possibly " + listed},
+		"chroot":          {"conf", "/shop", "get /a", "(possibly " + listed},
+		"a listed parent": {"conf", "", "delete /shop/a", "parent /shop does not"},
+		"without conf":    {"srvr", "", "create /shop/a/b", "(or that of an ancestor in acl.subtrees)"},
+	} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t, zktest.WithSetting("acl.subtrees", "/*"),
+				zktest.WithSetting("4lw.commands.whitelist", tc.whitelist)).Addr()
+			asOperator(t, addr, "create /shop x auth::cdrwa", "create /shop/a")
+			got := onTerminal(t, split("-server "+addr+tc.chroot+" "+tc.command)...)
+			if !strings.Contains(got, tc.want) {
+				t.Errorf("%s: got %q, want %q", name, got, tc.want)
+			}
+		})
+	}
+}
+
 func TestSilentPortIsReportedEarly(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		port, err := testnet.Listen(t, "127.0.0.1:0")

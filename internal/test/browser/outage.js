@@ -5,10 +5,33 @@
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { contend, put } from './fixture.js';
-import { ensemble, eventually, freePort, standalone, startConsole } from './servers.js';
+import { ensemble, eventually, freePort, shell, standalone, startConsole } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
+  async 'the ACL panel and a refusal name the listed znode'(tab, { kind }) {
+    if (kind === 'apache') return;
+    tab.expectFailure(403);
+    const server = await standalone('paddock', '4lw.commands.whitelist=*', 'acl.subtrees=/*');
+    await put(server.address, { '/shop/orders': '42', '/closed/orders': '42' });
+    await shell(server.address, ['setAcl', '/shop', 'ip:127.0.0.1:cdrwa']);
+    await shell(server.address, ['setAcl', '/closed', 'ip:192.0.2.1:cdrwa']);
+    const other = await startConsole(await freePort(), '--server', server.address);
+    await tab.open(other.link);
+    await tab.follow('Tree');
+    await tab.row('shop').click();
+    await tab.shows(tab.card('ACL'), 'ip:127.0.0.1');
+    assert.doesNotMatch(await tab.card('ACL').innerText(), /limited/);
+    await tab.row('orders').click();
+    await tab.shows(tab.card('ACL'), 'world:anyone', 'Also limited by the ACL of /shop');
+    await tab.glance('listed-ancestor');
+    await tab.page.goto(tab.page.url().replace('/shop/', '/closed/'));
+    await tab.shows(tab.main, 'You cannot read this znode', 'The ACL of /closed also applies');
+    await tab.glance('listed-refusal');
+    await tab.page.goto('about:blank');
+    await Promise.all([other, server].map((program) => program.stop()));
+  },
+
   async 'a refused hand-over says that * is not enough'(tab, { kind }) {
     if (kind === 'apache') return;
     tab.expectFailure(409);

@@ -1328,6 +1328,7 @@ components:
             required: [name, text]
             properties: { name: { type: string }, time: { type: string, format: date-time }, text: { type: string } }
         acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
+        listedAncestor: { type: string, description: "The znode whose ACL also applies because acl.subtrees lists it now, with any chroot. Absent if there is none, or if the console cannot read that setting." }
         value: { $ref: "#/components/schemas/Value" }
         at:
           type: object

@@ -58,3 +58,28 @@ func TestHistoryLearnsOfSubtrees(t *testing.T) {
 		})
 	}
 }
+
+func TestConsoleNamesTheListedZnode(t *testing.T) {
+	for whitelist, hint := range map[string]string{
+		"conf": "The ACL of /shop also applies",
+		"srvr": "If acl.subtrees lists an ancestor",
+	} {
+		testnet.Bubble(t, func(t *testing.T) {
+			server := servertest.Start(t, servertest.Options{
+				Settings: map[string]string{"acl.subtrees": "/*", "4lw.commands.whitelist": whitelist}})
+			s := consoletest.SiteOf(t, server.Addr(), server.DataDir, false)
+			s.Create("/shop", "")
+			s.Create("/shop/a", "")
+			s.Lock("/shop")
+			e := consoletest.Ensemble(t, "default", s.Servers)
+			c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{e}})
+			for _, path := range []string{"/shop/a", "/shop/missing"} {
+				c.Get("/api/v1/znode?path="+path).Want(http.StatusForbidden, hint)
+				c.Do("POST", "/api/v1/znode", map[string]any{"path": path + "/new"}).Want(http.StatusForbidden, hint)
+			}
+			if whitelist == "conf" {
+				c.As(consoletest.Ann).Get("/api/v1/znode?path=/shop/a").Want(http.StatusOK, `"listedAncestor":"/shop"`)
+			}
+		})
+	}
+}

@@ -59,7 +59,8 @@ func withSession(serve func(request) error) func(*api.Call) error {
 		if err != nil {
 			return err
 		}
-		return explain(serve(request{call, c}))
+		r := request{call, c}
+		return r.explainNoAuth(explain(serve(r)))
 	}
 }
 

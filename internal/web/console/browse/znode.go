@@ -26,6 +26,8 @@ type shownZnode struct {
 	ACL       []znode.ACL `json:"acl"`
 	Value     value.Shown `json:"value"`
 	At        *point      `json:"at,omitempty"`
+
+	ListedAncestor string `json:"listedAncestor,omitempty"`
 }
 
 type point struct {
@@ -62,8 +64,9 @@ func showZnode(r request, at string) error {
 	if indent {
 		show = v.ShowIndented
 	}
+	listed, _ := r.listedAncestor(at)
 	return r.JSON(shownZnode{at, value.Label(path.Base(at)), z.Stat.EphemeralOwner != 0, znode.StatOf(z.Stat),
-		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when})
+		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when, listed})
 }
 
 func (r request) pastZnode(at string) (*past.Znode, *point, error) {

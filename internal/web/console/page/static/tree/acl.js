@@ -29,8 +29,9 @@ export function aclCard(writable, saved) {
   /** @type {Schemas['TreeZnode']} */
   let znode;
   const list = h('ul', { class: 'grants' });
+  const limit = h('p', { class: 'hint' });
   return {
-    element: card('ACL', writable && button('Edit ACL', () => edit(znode, saved), { icon: 'edit' }), list),
+    element: card('ACL', writable && button('Edit ACL', () => edit(znode, saved), { icon: 'edit' }), list, limit),
 
     /** @param {Schemas['TreeZnode']} latest */
     show(latest) {
@@ -38,6 +39,8 @@ export function aclCard(writable, saved) {
       refill(list, znode.acl.map(({ scheme, id, perms }) => h('li', {},
         h('span', { class: 'path' }, `${scheme}:${id}`),
         h('span', { class: 'row' }, perms ? permissions.map(([letter, name]) => perms.includes(letter) && badge(name)) : badge('nothing')))));
+      limit.hidden = !znode.listedAncestor;
+      refill(limit, 'Also limited by the ACL of ', h('span', { class: 'path' }, znode.listedAncestor), ', which acl.subtrees lists.');
     },
   };
 }

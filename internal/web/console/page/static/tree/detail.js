@@ -3,7 +3,7 @@
 // One znode: its name, what can be done with it, its value, its Stat, its ACL and its children.
 
 import { call } from '../api/client.js';
-import { hasCode, isOutage } from '../api/failure.js';
+import { Failure, hasCode, isOutage } from '../api/failure.js';
 import { addressOf, go } from '../frame/address.js';
 import { editCredentials } from '../frame/login.js';
 import { restoreValue } from '../history/undo.js';
@@ -68,8 +68,9 @@ export function detail(context, path, at, aclChanged) {
     refill(head, heading(context, path, at));
     value.show(undefined);
     others.hidden = true;
-    if (hasCode(error, 'NoAuth')) {
-      refill(problem, empty('lock', 'You cannot read this znode', 'Its ACL does not give your session read permission.', button('Add credentials', () => editCredentials(context))));
+    if (error instanceof Failure && error.code === 'NoAuth') {
+      const cause = `An ACL does not give your session read permission. ${error.hint ?? ''}`;
+      refill(problem, empty('lock', 'You cannot read this znode', cause, button('Add credentials', () => editCredentials(context))));
     } else if (hasCode(error, 'NoNode')) {
       const past = context.ensemble.history && h('a', { class: 'button', href: addressOf('history', path) }, 'See its history');
       refill(problem, empty('search', at ? 'This znode did not exist then' : 'Znode not found', !at && 'It will appear here when it is created.', past));
