@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/config"
 	"paddock/internal/data/tree"
 	"paddock/internal/security/acl"
 	"paddock/proto"
@@ -21,6 +22,7 @@ type isolation struct {
 	tree.View
 	patterns []string
 	listed   *acl.Subtrees
+	cfg      *config.Config
 }
 
 // listedFaults are the ways in which a listed znode can fail to protect its application.
@@ -31,9 +33,11 @@ var listedFaults = []struct {
 	advice  string
 }{
 	{warning, isolation.anyoneChanges, "that anyone can change",
-		"Restrict their ACLs to their applications. Give Hadoop a chroot, or it resets its ACL when it starts."},
+		"Restrict their ACLs to their applications. For programs that open them again, see docs/security/isolation.md."},
 	{warning, isolation.locksOut, "that are read-only, so only a superuser can write below them",
 		"Add the application to the ACL. If the children belong to different applications, also list PATH/*."},
+	{warning, isolation.locksOutOwners, "whose ACL locks out the identities that may write a child",
+		"If the children belong to different applications, also list PATH/*. Otherwise add the identities to the ACL."},
 	{warning, isolation.hasOpenParent, "in whose parent anyone can create znodes",
 		"Make the parent read-only. Otherwise any client can create a missing listed znode with its own ACL."},
 	{warning, isolation.mayVanish, "that are container or TTL znodes, and vanish with their ACL once they are empty",
@@ -51,7 +55,7 @@ func (e *exam) checkIsolation(s *server, v tree.View) {
 		return
 	}
 	patterns := s.wantedSubtrees()
-	in := isolation{v, patterns, acl.NewSubtrees(patterns)}
+	in := isolation{v, patterns, acl.NewSubtrees(patterns), s.cfg}
 	e.checkOpenZnodes(s, in)
 	if len(patterns) > 0 {
 		e.checkListed(s, in)
@@ -59,17 +63,26 @@ func (e *exam) checkIsolation(s *server, v tree.View) {
 	}
 }
 
-// checkOpenZnodes reports what a closed root does not protect.
+// checkOpenZnodes reports what a closed root, or a closed top-level znode that the list lacks, does not protect.
 func (e *exam) checkOpenZnodes(s *server, in isolation) {
 	root := in.Find("/")
-	if in.anyoneChanges(root) {
-		return
-	}
-	var paths []string
+	var paths, unlisted []string
 	for top := range in.EachChild(root) {
-		if path := in.Path(top); path != proto.ZookeeperPath && in.hasUnlistedOpenZnode(top) {
+		path := in.Path(top)
+		looksIsolated := in.listed != nil && !in.anyoneChanges(top)
+		looksClosed := looksIsolated || !in.anyoneChanges(root)
+		switch {
+		case path == proto.ZookeeperPath, !looksClosed, !in.hasUnlistedOpenZnode(top):
+		case looksIsolated:
+			unlisted = append(unlisted, path)
+		default:
 			paths = append(paths, path)
 		}
+	}
+	if len(unlisted) > 0 {
+		e.find(warning, "config", s, "acl.subtrees does not list these closed znodes, "+
+			"so any client can change the open znodes below them: %s", somePaths(unlisted)).
+			advise("Add them to the list on every member, and keep its other entries.")
 	}
 	if len(paths) > 0 {
 		e.find(note, "config", s, "/ is closed, but any client can change the open znodes in %s", somePaths(paths)).
@@ -82,7 +95,8 @@ func (e *exam) checkListed(s *server, in isolation) {
 	found, missing := in.listedZnodes()
 	if len(missing) > 0 {
 		e.find(warning, "config", s, "acl.subtrees lists znodes that do not exist: %s", somePaths(missing)).
-			advise("Create them with their applications' ACLs, or correct the paths, which must include any chroot.")
+			advise("Create them with their applications' ACLs, or correct the paths, which must include any chroot. " +
+				"Keep a removed application listed until its history is purged.")
 	}
 	for _, fault := range listedFaults {
 		var paths []string
@@ -140,7 +154,10 @@ func (in isolation) listedZnodes() (found []tree.Ref, missing []string) {
 func (in isolation) isListed(r tree.Ref) bool { return in.listed.IsListed(in.Path(r)) }
 
 func (in isolation) anyoneChanges(r tree.Ref) bool {
-	return acl.PermsOfWorld(in.ACL(r))&permsToChange != 0
+	return slices.ContainsFunc(in.ACL(r), func(entry proto.ACL) bool {
+		isEveryAddress := entry.Scheme == acl.IP && strings.HasSuffix(entry.ID, "/0")
+		return (entry.Scheme == acl.World || isEveryAddress) && allowsChanges(entry)
+	})
 }
 
 // anyoneReads leaves out a znode whose children are all listed, because its ACL applies to none of them.
@@ -148,9 +165,10 @@ func (in isolation) anyoneReads(r tree.Ref) bool {
 	return acl.PermsOfWorld(in.ACL(r)) == proto.PermRead && !slices.Contains(in.patterns, in.Path(r)+"/*")
 }
 
+func allowsChanges(entry proto.ACL) bool { return entry.Perms&permsToChange != 0 }
+
 // locksOut reports whether r is read-only, although the ACL of a child that is not listed allows changes.
 func (in isolation) locksOut(r tree.Ref) bool {
-	allowsChanges := func(entry proto.ACL) bool { return entry.Perms&permsToChange != 0 }
 	if slices.ContainsFunc(in.ACL(r), allowsChanges) {
 		return false
 	}

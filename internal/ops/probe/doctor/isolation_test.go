@@ -17,6 +17,13 @@ func TestIsolation(t *testing.T) {
 	const listed = "config .*acl.subtrees lists znodes "
 	shop := zk.ACL{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}
 	acls := map[string][]zk.ACL{"open": zk.OpenACL, "read": zk.ReadACL, "shop": {shop}, "public": {shop, zk.ReadACL[0]}}
+	for _, id := range []string{"digest:ops:x", "digest:a:x", "digest:b:x", "digest:root:x", "ip:127.0.0.0/8",
+		"ip:0.0.0.0/0"} {
+		scheme, name, _ := strings.Cut(id, ":")
+		acls[strings.TrimSuffix(name, ":x")] = []zk.ACL{{Perms: zk.PermAll, Scheme: scheme, ID: name}}
+	}
+	const locksOut = "warning " + listed + "whose ACL locks out .*: /teams$"
+	const unlisted = "warning config .*does not list these closed znodes.*: /b$"
 	for name, tc := range map[string]struct {
 		znodes string // PATH=ACL; a path that ends in ! is a container
 		lines  string
@@ -28,7 +35,22 @@ func TestIsolation(t *testing.T) {
 		"a closed root": {"/shop=shop /shop/a=open /safe=shop /=read", "",
 			[]string{"note config .*any client can change the open znodes in /shop$"}},
 		"an application is not listed": {"/a=shop /a/x=open /b=shop /b/x=open /=read", "acl.subtrees=/a",
+			[]string{unlisted}},
+		"the same below an open root": {"/a=shop /b=shop /b/x=open /c=open /d=shop", "acl.subtrees=/a",
+			[]string{unlisted, "warning " + listed + "in whose parent"}},
+		"only the children are listed": {"/b=read /b/x=shop /b/x/y=open /=read", "acl.subtrees=/b/*", nil},
+		"an open znode is not listed": {"/a=shop /b=open /=read", "acl.subtrees=/a",
 			[]string{"note config .*open znodes in /b$"}},
+		"a parent for its operator":     {"/teams=ops /teams/a=a /=read", "acl.subtrees=/*", []string{locksOut}},
+		"the same with listed children": {"/teams=ops /teams/a=a /=read", "acl.subtrees=/*,/teams/*", nil},
+		"an operator of another scheme": {"/teams=shop /teams/a=a /teams/b=b /=read", "acl.subtrees=/*",
+			[]string{locksOut}},
+		"one client with two schemes": {"/shop=shop /shop/a=a /shop/b=a /=read", "acl.subtrees=/*", nil},
+		"every address": {"/shop=0.0.0.0/0 /=read", "acl.subtrees=/*",
+			[]string{"warning " + listed + "that anyone can change: /shop$"}},
+		"overlapping addresses": {"/shop=shop /shop/a=127.0.0.0/8 /=read", "acl.subtrees=/*", nil},
+		"a child of the superuser": {"/shop=a /shop/a=a /shop/b=root /=read",
+			"acl.subtrees=/* DigestAuthenticationProvider.superDigest=root:x", nil},
 		"missing": {"/=read", "acl.subtrees=/shop,/teams/*",
 			[]string{"warning " + listed + "that do not exist: /shop, /teams$"}},
 		"open":   {"/shop=open /=read", "acl.subtrees=/*", []string{"warning " + listed + "that anyone can change: /shop$"}},
