@@ -17,9 +17,11 @@ import (
 	"paddock/internal/cli/output"
 	"paddock/internal/config"
 	"paddock/internal/config/limit"
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/session"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/target"
+	"paddock/internal/security/acl"
 )
 
 const rightsHelp = `
@@ -205,6 +207,9 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 		err = fmt.Errorf("%w\nonly %d of %d servers have confirmed the change: the command is safe to repeat", err, len(done), len(c.Servers))
 	}
 	err = errors.Join(c.out.Settings(done), err)
+	for _, server := range done {
+		c.noteReplacedSubtrees(server)
+	}
 	keys := slices.Sorted(maps.Keys(values))
 	for _, key := range keys {
 		name, isRule := strings.CutPrefix(key, config.LimitPrefix)
@@ -218,6 +223,23 @@ func (c *controlFlags) change(ctx context.Context, values map[string]*string) er
 	}
 	warnOfOthers(c.Others(ctx, done, keys))
 	return err
+}
+
+// noteReplacedSubtrees prints the previous acl.subtrees, because a new list does not add to it.
+func (c *controlFlags) noteReplacedSubtrees(server control.Settings) {
+	const key = "acl.subtrees"
+	old, replaced := server.Replaced[key]
+	at := slices.IndexFunc(server.Settings, func(s config.Setting) bool { return s.Key == key })
+	if !replaced || at < 0 {
+		return
+	}
+	fmt.Fprintf(c.notes, "%s: the previous value was %s=%s\n", server.Server, key, old)
+	listed := acl.NewSubtrees(quorum.SplitList(server.Settings[at].Value))
+	dropped := slices.DeleteFunc(quorum.SplitList(old), listed.IsListed)
+	if len(dropped) > 0 {
+		fmt.Fprintf(c.notes, "warning: %s no longer lists %s, so open znodes there may be unprotected.\n",
+			key, strings.Join(dropped, ","))
+	}
 }
 
 func warnOfOthers(others control.Others) {

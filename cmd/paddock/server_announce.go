@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"paddock/internal/config"
@@ -19,6 +20,9 @@ func announce(log *slog.Logger, cfg *config.Config, s *server.Server, took time.
 	if cfg.IPv4Only {
 		log.Info("wildcard listeners accept only IPv4 because of -Djava.net.preferIPv4Stack=true; "+
 			"remove that flag to accept IPv6", "origin", cfg.Given[config.PreferIPv4Key].Origin.String())
+	}
+	if len(cfg.ACLSubtrees) > 0 {
+		log.Info("the ACLs of listed znodes also apply below them", "acl.subtrees", strings.Join(cfg.ACLSubtrees, ","))
 	}
 	secure := s.SecureClientAddr()
 	if secure != nil {

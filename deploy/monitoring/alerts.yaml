@@ -48,6 +48,12 @@ groups:
         expr: paddock_second_ensemble == 1
         labels: {severity: critical}
         annotations: {summary: "Split brain: {{ $labels.instance }} has detected a second leader. Run paddock doctor, then stop one side."}
+      - alert: PaddockIsolationLost
+        # Releases before 0.12.0 lack the gauge, so their members count as unknown.
+        expr: paddock_acl_subtrees == 0 and on (job) max_over_time(paddock_acl_subtrees[1d]) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations: {summary: "acl.subtrees is empty on {{ $labels.instance }}, although {{ $labels.job }} has used it within the last day, so applications are not isolated. Restore the setting, and run paddock doctor."}
       - alert: PaddockSlowDisk
         expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100 and on (job, instance) paddock_ready
         for: 5m

@@ -88,6 +88,14 @@ func (a *Admin) memoryMetrics() []Metric {
 	}
 }
 
+func (a *Admin) accessMetrics() []Metric {
+	entries := len(a.src.InForce().ACLSubtrees)
+	return []Metric{
+		gauge("paddock_acl_subtrees", entries, "entries in [`acl.subtrees`](../security/isolation.md)").
+			alertIf("it drops to 0"),
+	}
+}
+
 func oneIf(b bool) int64 {
 	if b {
 		return 1

@@ -22,6 +22,7 @@ var metricTable = []metricSection{
 	{"Memory for data", (*Admin).memoryMetrics},
 	{"Connections and sessions", (*Admin).clientMetrics},
 	{"TLS", (*Admin).tlsMetrics},
+	{"Access control", (*Admin).accessMetrics},
 	{"Operations", (*Admin).operationMetrics},
 	{"Reads", (*Admin).readMetrics},
 	{"Writes", (*Admin).writeMetrics},

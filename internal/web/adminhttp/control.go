@@ -202,10 +202,17 @@ func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error
 			changed = append(changed, config.Setting{Key: key, Origin: "removed", Changeable: true})
 		}
 	}
+	var replaced admin.Object
 	for _, set := range changed {
 		s.logChange(x, "an operator has changed a setting", "key", set.Key, "from", old[set.Key], "to", set.Value)
+		if set.Value != old[set.Key] {
+			replaced = append(replaced, admin.Field{Key: set.Key, Value: old[set.Key]})
+		}
 	}
 	answer := s.settingFields(changed)
+	if len(replaced) > 0 {
+		answer = append(answer, admin.Field{Key: "replaced", Value: replaced})
+	}
 	unmatched := slices.DeleteFunc(s.zk.UnmatchedRules(), func(key string) bool { return args[key] == nil })
 	if len(unmatched) > 0 {
 		answer = append(answer, admin.Object{{Key: "unmatched", Value: unmatched}}...)
