@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paddock/zk"
 )
 
 // securingSteps has the console blocks of securingPage.
@@ -16,7 +18,8 @@ type securingSteps struct {
 	restart, whoami                          []runbookStep
 	quorumTLS                                []runbookStep
 	listUsers                                []runbookStep
-	noteACL, keep, closeZnode, reopenZnode   []runbookStep
+	noteACL, keep, closeZnode                []runbookStep
+	closeSecond, reopenSecond                []runbookStep
 	clientTLS                                []runbookStep
 	closeQuotas, closeRoot, share, reopenAll []runbookStep
 }
@@ -29,7 +32,7 @@ func (g *guide) readSecuringSteps() (p securingSteps) {
 		"1. Add the superuser and TLS":   {&p.restart, &p.whoami},
 		"2. Require TLS between servers": {&p.quorumTLS},
 		"3. Move an application to TLS":  {&p.listUsers},
-		"4. Close its znode":             {&p.noteACL, &p.keep, &p.closeZnode, &p.reopenZnode},
+		"4. Close its znode":             {&p.noteACL, &p.keep, &p.closeZnode, &p.closeSecond, &p.reopenSecond},
 		"5. Require TLS from clients":    {&p.clientTLS},
 		"6. Close the root":              {&p.closeQuotas, &p.closeRoot, &p.share, &p.reopenAll},
 	} {
@@ -58,17 +61,21 @@ func TestSecuringKafka(t *testing.T) {
 		p := g.readSecuringSteps()
 		g.startOpen()
 		g.runOn("zk1", "paddock cli create -c /kafka") // a container, so that the page's remedy applies
+		g.runOn("zk1", "paddock cli create -p /solr/config")
 		g.moveToTLS(p)
 		g.expectNoHarm(g.step("znode closed", func() {
-			g.play(slices.Concat(p.listUsers, p.noteACL, p.keep, p.closeZnode))
+			g.play(slices.Concat(p.listUsers, p.noteACL, p.keep, p.closeZnode, p.closeSecond))
 		}))
+		g.checkFirstStaysClosed()
 		g.expectNoHarm(g.step("root closed", func() { g.play(slices.Concat(p.clientTLS, p.closeQuotas, p.closeRoot)) }))
 		g.consultDoctor()
 		g.checkIsolated()
 		g.step("failover, restart", g.replaceActive)
 		g.checkIsolated()
+		g.checkSecondIsolated()
 		g.step("steps undone", func() { g.undoSecuring(p) })
 		g.runOn("zk1", "paddock cli create /kafka/anonymous && paddock cli create /anonymous")
+		g.runOn("zk1", "paddock cli create /solr/config/anonymous")
 		g.noMismatch()
 	})
 	t.Run("no-chroot", func(t *testing.T) {
@@ -87,7 +94,31 @@ func TestSecuringKafka(t *testing.T) {
 	})
 }
 
-var basicSetting = regexp.MustCompile(`(?m)^(dataDir|server\.\d|tickTime|initLimit|syncLimit|4lw\.).*\n`)
+// checkFirstStaysClosed works while the root is open, which checkIsolated does not.
+func (g *guide) checkFirstStaysClosed() {
+	g.t.Helper()
+	stranger := g.connectAs("backup")
+	defer stranger.Close()
+	g.expectRefused(stranger, "/kafka/keep")
+}
+
+// checkSecondIsolated checks the page's second application, for which the test's own client stands in.
+func (g *guide) checkSecondIsolated() {
+	g.t.Helper()
+	g.runOn("", "paddock cert client --dir pki solr")
+	solr, kafka := g.connectAs("solr"), g.connectAs("kafka")
+	defer solr.Close()
+	defer kafka.Close()
+	_, err := solr.Set(g.t.Context(), "/solr/config", []byte("own"), zk.AnyVersion)
+	must(g.t, err)
+	g.expectRefused(solr, "/kafka/keep")
+	g.expectRefused(kafka, "/solr/config")
+}
+
+var (
+	basicSetting     = regexp.MustCompile(`(?m)^(dataDir|server\.\d|tickTime|initLimit|syncLimit|4lw\.).*\n`)
+	whitelistSetting = regexp.MustCompile(`(?m)^4lw\..*\n`)
+)
 
 // openZooCfg returns the zoo.cfg of productionPage without its security settings.
 func (g *guide) openZooCfg() string {
@@ -104,7 +135,8 @@ func (g *guide) startOpen() {
 func (g *guide) moveToTLS(p securingSteps) {
 	g.step("start", g.startApplication)
 	g.expectNoHarm(g.step("servers use TLS", func() {
-		g.configure(g.openZooCfg() + g.printedText(securingPage, "1. Add the superuser and TLS"))
+		withoutWhitelist := whitelistSetting.ReplaceAllString(g.openZooCfg(), "")
+		g.configure(withoutWhitelist + g.printedText(securingPage, "1. Add the superuser and TLS"))
 		g.play(p.restart)
 		g.setVariables()
 		g.play(slices.Concat(p.whoami, p.quorumTLS))
@@ -139,7 +171,13 @@ func (g *guide) undoSecuring(p securingSteps) {
 	}
 	g.play(p.reopenAll)
 	edit("s/^secureClientPort/clientPort/; $a client.portUnification=true")
-	g.play(p.reopenZnode)
+	g.play(p.reopenSecond)
+	g.checkFirstStaysClosed()
+	forFirst := strings.NewReplacer("/solr", "/kafka", "=/kafka", "=")
+	for _, step := range p.reopenSecond {
+		step.command = forFirst.Replace(step.command)
+		g.play([]runbookStep{step})
+	}
 	g.tlsFlags = ""
 	g.restartDaemons()
 	edit("$a portUnification=true")
