@@ -134,6 +134,7 @@ groups:
         annotations: {summary: "A TLS certificate of {{ $labels.instance }} has expired, so new connections from clients or other servers fail. Renew it before you restart any server."}
       - alert: PaddockCertificateRefused
         expr: paddock_quorum_certificate_self_test == 2 unless paddock_quorum_certificate_seconds_left <= 0
+        for: 1m # a brief DNS failure also fails the test
         labels: {severity: critical}
         annotations: {summary: "The other servers will refuse the quorum TLS certificate of {{ $labels.instance }} at the next election or restart. Stop renewing certificates, and see its log for the reason."}
       - alert: PaddockSequenceNearsOverflow

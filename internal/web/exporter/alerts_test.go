@@ -142,6 +142,7 @@ func TestAlertsFireAndResolve(t *testing.T) {
 	dir := t.TempDir()
 	rules := string(must(os.ReadFile("../../../deploy/monitoring/alerts.yaml")))
 	rules = strings.Replace(rules, highSequences+"[1h]", highSequences+"[10s]", 1) // so that it resolves soon
+	rules = strings.Replace(rules, "for: 1m # a brief DNS failure", "for: 0s # a brief DNS failure", 1)
 	must(0, os.WriteFile(dir+"/alerts.yaml", []byte(rules), 0o600))
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{
 		"global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yaml"],
