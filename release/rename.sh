@@ -73,7 +73,7 @@ update_readme() {
 ```sh
 go install $address/cmd/paddock\@latest
 docker run -d -p 127.0.0.1:2181:2181 -v zk-data:/data -v zk-datalog:/datalog $image:$version
-helm install shop $charts/paddock --set admin.operatorsOnly=true --wait
+helm install shop $charts/paddock --version $version --set admin.operatorsOnly=true --wait
 ```
 
 The steps below need no installation. In a clone, start' README.md
