@@ -32,7 +32,7 @@ func (s *Store) Allowance() (Allowance, error) {
 		return Allowance{}, err
 	}
 
-	// The retained logs get a quarter of the space. They span one more distance than there are snapshots.
+	// The logs get a quarter of the space. With n snapshots, a purge retains up to n+1 intervals of log.
 	n := int64(retain)
 	perLog := logSpace / 4 / (n + 1)
 	// The retained snapshots get what they already use, and a third of the free space. So a new snapshot raises

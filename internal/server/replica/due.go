@@ -16,14 +16,16 @@ import (
 // each batch. synced reports whether the server is standalone, or in sync with a leader and has no digest mismatch.
 func (s *Snapshotter) Logged(synced bool) {
 	log := s.store.Log()
-	var due bool
-	if synced && s.snapshotMakesRoom(log) {
-		due = s.throttleLog()
-	} else {
-		due = s.isDue(log, synced)
+	if synced && s.snapshotFallsBehind(log) {
+		if finished := s.awaitRunningSnapshot(); !finished {
+			return
+		}
 	}
-	if !due {
+	if !s.isDue(log, synced) {
 		return
+	}
+	if s.owed.Load() > 0 {
+		s.rolledBytes.Add(log.SinceSnapshot().Bytes)
 	}
 	s.resetAge()
 	log.Roll()
@@ -62,7 +64,7 @@ func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	switch {
 	case log.Scattered(), s.opt.SnapExact && log.WantsSnapshot():
 		return true
-	case synced && log.Long() && s.isOld():
+	case synced && log.Long() && s.isOld(), synced && s.snapshotMakesRoom(log.SinceSnapshot().Bytes):
 		// Before the sync, a snapshot could capture transactions that the leader is about to truncate.
 		return true
 	case !log.Long():

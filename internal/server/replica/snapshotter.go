@@ -31,7 +31,7 @@ type SnapshotterOptions struct {
 	PurgeAtSnapshots bool
 	Proof            storage.Proof // of commits, in an ensemble
 	CheckInterval    time.Duration // between checks of the files; 0 is defaultCheckInterval
-	MaxLogDelay      time.Duration // of each batch, while a snapshot must make room; see throttleLog
+	MaxLogDelay      time.Duration // of each batch, while a snapshot must make room; see awaitRunningSnapshot
 }
 
 // Snapshotter writes snapshots beside the log and removes old files. Use NewSnapshotter.
@@ -43,6 +43,9 @@ type Snapshotter struct {
 	stagger  float64      // see drawStagger; the log's goroutine owns it
 	warnedAt int64        // rolledAt at the last call of warnOfThrottling; the log's goroutine owns it
 	rolledAt atomic.Int64 // the last zxid of the most recently rolled log
+	// rolledBytes is the size of the logs that were rolled since the running snapshot began. A low snapCount
+	// can roll several before one of them reaches the allowance.
+	rolledBytes atomic.Int64
 
 	lastAttempt atomic.Pointer[time.Time]         // to write a snapshot; see isOld
 	allowance   atomic.Pointer[storage.Allowance] // see measureDisks
@@ -198,6 +201,7 @@ func (s *Snapshotter) snapshots() {
 			continue
 		case <-s.due:
 		}
+		s.rolledBytes.Store(0)
 		s.awaitApplied(proto.Zxid(s.rolledAt.Load()))
 		err := s.snapshot(s.covered)
 		switch {

@@ -21,11 +21,11 @@ func (s *Snapshotter) measureDisks() {
 	s.allowance.Store(&allowance)
 }
 
-// snapshotMakesRoom reports whether the log has used its allowance, and a snapshot would save space. For that, the
-// snapshot must be no larger than the log that it replaces, and all the snapshots that a purge retains must fit.
-func (s *Snapshotter) snapshotMakesRoom(log *storage.Log) bool {
-	replay, allowance := log.SinceSnapshot(), s.allowance.Load()
-	if !s.reaches(replay, math.MaxInt64, allowance.Log) {
+// snapshotMakesRoom reports whether logBytes exceed the log's allowance, and a snapshot would save space. For that,
+// the snapshot must be no larger than the log that it replaces, and all the snapshots that a purge retains must fit.
+func (s *Snapshotter) snapshotMakesRoom(logBytes int64) bool {
+	allowance := s.allowance.Load()
+	if float64(logBytes) < s.stagger*float64(allowance.Log) {
 		return false
 	}
 	v, ok := s.tree.TryView(0)
@@ -33,13 +33,17 @@ func (s *Snapshotter) snapshotMakesRoom(log *storage.Log) bool {
 		return false // the log must not wait for the tree, and will ask again
 	}
 	defer v.Close()
-	return treefile.Size(v) <= min(replay.Bytes, allowance.Snapshot)
+	return treefile.Size(v) <= min(logBytes, allowance.Snapshot)
 }
 
-// throttleLog waits up to MaxLogDelay for the running snapshot, and reports whether none is running any more.
-// Otherwise fast writers would fill the disk before a purge is possible. The log's goroutine calls it after each
-// batch, so writes are delayed but never stop.
-func (s *Snapshotter) throttleLog() bool {
+// snapshotFallsBehind reports whether a snapshot is still running although the next one is already needed for space.
+func (s *Snapshotter) snapshotFallsBehind(log *storage.Log) bool {
+	return s.owed.Load() > 0 && s.snapshotMakesRoom(s.rolledBytes.Load()+log.SinceSnapshot().Bytes)
+}
+
+// awaitRunningSnapshot waits for at most MaxLogDelay. Without this wait, fast writers would fill the disk before a
+// purge is possible. The log's goroutine waits again after each batch, so writes slow down but never stop.
+func (s *Snapshotter) awaitRunningSnapshot() (finished bool) {
 	deadline := time.Now().Add(s.opt.MaxLogDelay)
 	for s.owed.Load() > 0 {
 		if s.needsLog.Load() {

@@ -3,6 +3,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"os"
@@ -55,6 +56,7 @@ func (f slowSnapshots) OpenFile(name string, flag int, perm os.FileMode) (vfs.Fi
 type diskOptions struct {
 	freeMiB, treeMiB int
 	retain           int
+	snapCount        int // 0 is the default
 	snapshotTakes    time.Duration
 }
 
@@ -65,7 +67,8 @@ func onSmallDisk(t *testing.T, opt diskOptions, test func(*testing.T, *smallDisk
 		logger := slog.New(slog.NewTextHandler(&d.log, nil))
 		var err error
 		d.store, err = storage.Open(storage.Options{DataDir: "/d", FS: slowSnapshots{d.fs, opt.snapshotTakes},
-			AutocreateDir: true, AutocreateDB: true, SnapCount: 100_000, SnapRetain: opt.retain, Logger: logger})
+			AutocreateDir: true, AutocreateDB: true, SnapCount: cmp.Or(opt.snapCount, 100_000),
+			SnapRetain: opt.retain, Logger: logger})
 		d.must(err)
 		defer d.store.Close()
 		_, err = treefile.Recover(d.store, d.tree, logger)
@@ -78,7 +81,7 @@ func onSmallDisk(t *testing.T, opt diskOptions, test func(*testing.T, *smallDisk
 		w.Close()
 		d.fs.SetDisk(int64(opt.freeMiB) * mib)
 		d.snapshotter = NewSnapshotter(d.store, d.tree, SnapshotterOptions{Logger: logger, MaxLogDelay: testLogDelay,
-			QuickReplay: storage.Backlog{Steps: 400_000, Bytes: 96 * mib}})
+			SnapExact: opt.snapCount > 0, QuickReplay: storage.Backlog{Steps: 400_000, Bytes: 96 * mib}})
 		defer d.snapshotter.Close()
 		d.snapshotter.EnableRepair(RepairOptions{Guard: new(vfs.DirGuard), WarnOnly: true})
 		test(t, d)
@@ -195,14 +198,19 @@ func TestFreeSpaceIsMeasuredWithTheFileCheck(t *testing.T) {
 
 // Writes take no time, so they would fill the disk during the first snapshot.
 func TestLogWaitsForASlowSnapshot(t *testing.T) {
-	onSmallDisk(t, diskOptions{freeMiB: 48, snapshotTakes: 3 * time.Second}, func(t *testing.T, d *smallDisk) {
-		if longest := d.rewrite(100 * mib); longest != testLogDelay {
-			t.Errorf("the longest delay of a write was %v, want %v", longest, testLogDelay)
-		}
-		if n := len(d.log.Lines("delaying writes")); n == 0 || n > d.snapshots {
-			t.Errorf("%d warnings for %d snapshots", n, d.snapshots)
-		}
-	})
+	for name, snapCount := range map[string]int{"by default": 0, "with a low snapCount": 10} {
+		t.Run(name, func(t *testing.T) {
+			opt := diskOptions{freeMiB: 48, snapCount: snapCount, snapshotTakes: 3 * time.Second}
+			onSmallDisk(t, opt, func(t *testing.T, d *smallDisk) {
+				if longest := d.rewrite(100 * mib); longest != testLogDelay {
+					t.Errorf("the longest delay of a write was %v, want %v", longest, testLogDelay)
+				}
+				if n := len(d.log.Lines("delaying writes")); n == 0 || n > d.snapshots {
+					t.Errorf("%d warnings for %d snapshots", n, d.snapshots)
+				}
+			})
+		})
+	}
 }
 
 // In an ensemble, the tree can be ahead of the log. Its snapshot then waits for the log, which must not wait too.
