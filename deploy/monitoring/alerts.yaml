@@ -117,13 +117,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has rejected connections at a server limit, such as maxClientCnxns. Run paddock doctor to find the limit and the client."}
       - alert: PaddockQuotaRefusesWrites
-        # The counter appears with its first refusal, which increase() misses. It then has fewer samples than the server.
+        # The counter appears with its first refusal, which increase() misses. It then has fewer samples than paddock_ready.
         expr: >-
           increase(quota_exceeded_error_per_namespace[5m]) > 0 and on (job, instance) paddock_ready
           or quota_exceeded_error_per_namespace > 0 and count_over_time(quota_exceeded_error_per_namespace[5m])
           < on (job, instance) group_left count_over_time(paddock_ready[5m])
         labels: {severity: warning}
-        annotations: {summary: "A hard quota in /{{ $labels.key }} on {{ $labels.job }} has rejected writes. Run paddock cli listquota /{{ $labels.key }}, then fix the leak or raise the quota."}
+        annotations: {summary: "A hard quota in /{{ $labels.key }} on {{ $labels.job }} has rejected writes. The log of {{ $labels.instance }} has its path and usage. Fix the leak, or raise the quota."}
       - alert: PaddockCertificateExpires
         expr: min by (job, instance) ({__name__=~"paddock_(client|quorum)_(certificate|authority)_seconds_left"}) < 30 * 86400
         labels: {severity: warning}

@@ -7,6 +7,7 @@ package manual
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"paddock/internal/security/acl"
@@ -62,8 +63,12 @@ func (d *drill) addJobs(c *zk.Client, parent string, n int) error {
 
 func measureApplication(d *drill, heading string) {
 	d.startBilling()
+	d.afterStep = func(st step) {
+		if strings.HasPrefix(st.text, "paddock top") {
+			d.do("zk3$ paddock top --interval 100ms localhost:2181\n…\n…  1     0  measure…\n…")
+		}
+	}
 	d.follow(heading)
-	d.do("zk3$ paddock top --interval 100ms localhost:2181\n…\n…  1     0  shop…\n…")
 }
 
 func raiseLimits(d *drill, heading string) {
