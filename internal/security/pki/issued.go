@@ -3,6 +3,7 @@
 package pki
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -11,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"paddock/internal/sys/textfile"
 )
 
 // issued returns the names of the role's key stores in the directory. It goes by key usage and not by issuer,
@@ -31,9 +34,13 @@ func (r Request) issued() (names []string, err error) {
 			return nil, fmt.Errorf("cannot renew %s: %w; move it away, or name the certificates to renew", path, err)
 		}
 		isServer := slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
-		if !cert.IsCA && isServer == (r.Role == Server) {
-			names = append(names, name)
+		if cert.IsCA || isServer != (r.Role == Server) {
+			continue
 		}
+		if !clientName.MatchString(name) { // it also matches the name of every server's file
+			return nil, fmt.Errorf("cannot renew %s: its name is invalid; move it away", path)
+		}
+		names = append(names, name)
 	}
 	if len(names) == 0 {
 		return nil, fmt.Errorf("%s has no %s certificates to renew", r.Dir, r.Role)
@@ -42,7 +49,7 @@ func (r Request) issued() (names []string, err error) {
 }
 
 func firstCertificate(path string) (*x509.Certificate, error) {
-	data, err := os.ReadFile(path)
+	data, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -52,4 +59,17 @@ func firstCertificate(path string) (*x509.Certificate, error) {
 		}
 	}
 	return nil, errors.New("it has no certificate")
+}
+
+// loadKeyPair is like tls.LoadX509KeyPair, but accepts the byte order mark that some editors add.
+func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := textfile.Read(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := textfile.Read(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }

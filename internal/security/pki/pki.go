@@ -69,6 +69,9 @@ func Issue(r Request, now time.Time) ([]File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--dir must have the %s CA's certificate and its key: %w", r.Role, err)
 	}
+	if len(files) > 0 && strings.HasPrefix(r.Dir, "~") { // the shell does not expand --dir=~/pki
+		return nil, fmt.Errorf("--dir %s would put new CAs into a directory named ~: write $HOME instead", r.Dir)
+	}
 	if r.ValidFor <= 0 {
 		return nil, errors.New("--valid-for must be positive")
 	}
@@ -108,7 +111,7 @@ func Issue(r Request, now time.Time) ([]File, error) {
 func (r Request) authority(now time.Time) (ca tls.Certificate, files []File, err error) {
 	if r.Renew || r.exists("server-ca.pem", "server-ca.key", "client-ca.pem", "client-ca.key") {
 		base := filepath.Join(r.Dir, string(r.Role))
-		ca, err = tls.LoadX509KeyPair(base+"-ca.pem", base+"-ca.key")
+		ca, err = loadKeyPair(base+"-ca.pem", base+"-ca.key")
 		if err == nil && !ca.Leaf.IsCA {
 			err = fmt.Errorf("%s-ca.pem is not a CA certificate", base)
 		}
@@ -155,7 +158,7 @@ func (r Request) keyStore(subject string, ca *tls.Certificate, now time.Time) (F
 	case r.Renew && subject != name:
 		return File{}, fmt.Errorf("--renew keeps the names: pass only %s, or remove %s and omit --renew", name, path)
 	case r.Renew:
-		old, err := tls.LoadX509KeyPair(path, path)
+		old, err := loadKeyPair(path, path)
 		if err != nil {
 			return File{}, fmt.Errorf("cannot renew %s: %w", path, err)
 		}

@@ -163,6 +163,19 @@ func TestRenewAllOfARole(t *testing.T) {
 	must(t, leaf(t, "2001_db8__2").VerifyHostname("2001:db8::2"))
 }
 
+func TestRenewFilesWithAByteOrderMark(t *testing.T) {
+	populate(t)
+	for _, file := range []string{"pki/client-ca.pem", "pki/client-ca.key", "pki/shop.pem"} {
+		must(t, os.WriteFile(file, []byte("\ufeff"+contents(t)[file]), 0o600))
+	}
+	later := now.Add(year / 2)
+	_, err := Issue(renewal(Client), later)
+	must(t, err)
+	if expires := leaf(t, "shop").NotAfter; !expires.Equal(later.Add(year)) {
+		t.Errorf("it expires at %v", expires)
+	}
+}
+
 func TestRenewKeepsTheOwner(t *testing.T) {
 	populate(t)
 	if os.Geteuid() != 0 || os.Chown("pki", 1234, 1234) != nil {
@@ -221,6 +234,8 @@ func TestBadRequestsWriteNothing(t *testing.T) {
 		"renew garbage":        {renewal(Client, "shop"), files{"shop.pem": "text"}, "cannot renew"},
 		"renew another role":   {renewal(Server, "shop"), nil, "not issued by the server CA"},
 		"renew all, garbage":   {renewal(Client), files{"zz.pem": "text"}, "zz.pem: it has no certificate"},
+		"renew all, a copy":    {renewal(Server), files{"zk1 copy.pem": "zk1.pem"}, "zk1 copy.pem: its name is invalid"},
+		"unexpanded tilde":     {Request{Role: Client, Dir: "~/pki", Subjects: []string{"a"}, ValidFor: year}, nil, "$HOME"},
 		"renew all, none":      {renewal(Client), files{"shop.pem": ""}, "no client certificates"},
 		"renew all, other CA": {
 			renewal(Client), files{"client-ca.pem": "server-ca.pem", "client-ca.key": "server-ca.key"}, "not issued by",
