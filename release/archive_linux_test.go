@@ -96,6 +96,7 @@ func checkParts(t *testing.T, program, sbom, licences string) {
 	}
 	own := "==== " + strings.TrimSpace(run(t, "go", "list", "-C", repository, "-m"))
 	contains(t, licences, own+": LICENSE", own+": NOTICE", "The Go Authors")
+	contains(t, licences, "client_golang: internal/github.com/golang/gddo/LICENSE")
 }
 
 // installWheel returns a new environment of Python. pip must find the wheel of this machine among all files of the release.

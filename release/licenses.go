@@ -25,29 +25,50 @@ type notice struct {
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
-// readNotices returns the notices of Go and of the modules in the program built with env.
+// readNotices returns the notices of Go and of the modules in the program built with env. Code that a module has
+// copied keeps its licence in a subdirectory, so this reads each directory from a linked package up to its module's root.
 func readNotices(env []string) (notices []notice, err error) {
-	const module = `{{with .Module}}{{.Path}} {{.Dir}}{{else}}` + goModule + ` {{.Root}}{{end}}`
-	list, err := output(env, "go", "list", "-deps", "-f", module, "./cmd/paddock")
+	const format = `{{with .Module}}{{.Path}}|{{.Dir}}|{{$.Dir}}{{else}}` + goModule + `|{{.Root}}|{{.Root}}{{end}}`
+	list, err := output(env, "go", "list", "-deps", "-f", format, "./cmd/paddock")
 	if err != nil {
 		return nil, err
 	}
-	for _, line := range slices.Compact(slices.Sorted(strings.Lines(list))) {
-		name, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
-		entries, err := os.ReadDir(dir)
-		if err != nil {
-			return nil, err
+	seen := map[string]bool{}
+	for _, line := range slices.Sorted(strings.Lines(list)) {
+		fields := strings.Split(strings.TrimSpace(line), "|")
+		module, root := fields[0], fields[1]
+		var dirs []string
+		for dir := fields[2]; len(dir) >= len(root) && !seen[dir]; dir = filepath.Dir(dir) {
+			seen[dir] = true
+			dirs = append(dirs, dir)
 		}
-		for _, e := range entries {
-			if e.IsDir() || !licenseFile.MatchString(e.Name()) {
-				continue
-			}
-			text, err := os.ReadFile(filepath.Join(dir, e.Name()))
+		for _, dir := range slices.Backward(dirs) { // the module's own licence comes first
+			found, err := noticesIn(module, root, dir)
 			if err != nil {
 				return nil, err
 			}
-			notices = append(notices, notice{name, e.Name(), text})
+			notices = append(notices, found...)
 		}
+	}
+	return notices, nil
+}
+
+// noticesIn returns the notices in one directory of a module, named by their paths below its root.
+func noticesIn(module, root, dir string) (notices []notice, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if e.IsDir() || !licenseFile.MatchString(e.Name()) || filepath.Ext(e.Name()) == ".go" {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		notices = append(notices, notice{module, filepath.ToSlash(path[len(root)+1:]), text})
 	}
 	return notices, nil
 }
