@@ -196,3 +196,13 @@ func TestRequiredFlagsOfChopAndRepair(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeWithoutQuotes(t *testing.T) {
+	for _, command := range []string{"history", "history /a", "undo /a"} {
+		cmd := paddock(strings.Fields(command + " --since 2026-01-31 12:00:00+01:00")...)
+		out, _ := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != 2 || !strings.Contains(string(out), "in quotes") {
+			t.Errorf("%s: status %d and %q", command, code, out)
+		}
+	}
+}

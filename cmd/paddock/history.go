@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -132,6 +134,9 @@ func (opt *pastFlags) get(ctx context.Context, files *past.Files, out *output.Re
 // pastArgs parses moments and then a path. The path is / if it is not required and missing.
 func pastArgs(opt *pastFlags, required int, moments ...*past.Moment) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
+		if err := checkQuotedTimes(args); err != nil {
+			return err
+		}
 		if len(args) < required || len(args) > len(moments)+1 {
 			return errors.New("usage: " + cmd.UseLine())
 		}
@@ -146,6 +151,16 @@ func pastArgs(opt *pastFlags, required int, moments ...*past.Moment) cobra.Posit
 		}
 		return cmd.ValidateFlagGroups() // cobra's own check comes too late for status 2
 	}
+}
+
+var timeOfDay = regexp.MustCompile(`^\d\d:\d\d:\d\d`)
+
+// checkQuotedTimes recognizes the second half of a time that was copied from the console without quotes.
+func checkQuotedTimes(args []string) error {
+	if i := slices.IndexFunc(args, timeOfDay.MatchString); i >= 0 {
+		return fmt.Errorf("unexpected argument %q: put a date and its time in quotes", args[i])
+	}
+	return nil
 }
 
 // pastCommand completes cmd. finding says when its exit status is 1.

@@ -58,6 +58,9 @@ The exit status is 1 if there is nothing to undo, or the command fails or is can
 	f.BoolVar(&kinds.Values, "values", false, "also revert changed values")
 	f.BoolVar(&kinds.ACLs, "acls", false, "revert changed ACLs")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if err := checkQuotedTimes(args); err != nil {
+			return err
+		}
 		if len(args) != 1 || s.Since.IsLatest() {
 			return errors.New("usage: " + cmd.UseLine() + "\nfor example: paddock undo /config -i --since 10m")
 		}

@@ -34,6 +34,9 @@ TLS settings are also read from CLIENT_JVMFLAGS.`,
 			if len(args) == 0 || len(args[0]) != 4 {
 				return errors.New("the first argument must be a four-letter word, such as srvr\nusage: " + cmd.UseLine())
 			}
+			if last := args[len(args)-1]; len(args) == 3 && strings.Trim(last, "0123456789") == "" {
+				return fmt.Errorf("write the address as HOST:PORT, as in %s:%s", args[1], last) // unlike nc's
+			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,6 +77,9 @@ func sendWord(ctx context.Context, c words.Client, addr, word string) (string, e
 	text, err := c.Send(ctx, addr, word)
 	if err == words.ErrNoAnswer && word == "hash" { // a new server has no digests, so check that it responds at all
 		_, err = c.Ask(ctx, addr, "srvr")
+	}
+	if c.TLS != nil && words.HungUp(err) {
+		return text, fmt.Errorf("%s: %w: this is not a TLS port, or it has too many connections", addr, err)
 	}
 	switch err {
 	case words.ErrNoAnswer:

@@ -42,6 +42,8 @@ func TestFourLetterWord(t *testing.T) {
 			{"hash --tls=false", 1, "", "localhost:2181: "},
 			{"localhost:2181", 2, "", "must be a four-letter word"},
 			{"", 2, "", "must be a four-letter word"},
+			{"ruok localhost:2182", 1, "", "this is not a TLS port"},
+			{"ruok localhost 2181", 2, "", "as in localhost:2181"},
 			{"ruok localhost:port", 2, "", "port"},
 		} {
 			var stderr strings.Builder
