@@ -38,14 +38,14 @@ func (s *shell) dryRunOnSubtree(ctx context.Context, a *arguments, action subtre
 		return err
 	}
 	defer paths.Close()
-	each, field, words := paths.Each, "aclsSet", "ACLs set"
+	field, words := "aclsSet", "ACLs set"
 	if action == subtree.Delete {
 		if unlisted != nil { // deleteall would delete nothing
 			return unlisted
 		}
-		each, field, words = paths.Backward, "deleted", "deleted"
+		field, words = "deleted", "deleted"
 	}
-	if err := each(func(path *string) error { return s.wouldDo(ctx, action, *path) }); err != nil {
+	if err := paths.Backward(func(path *string) error { return s.wouldDo(ctx, action, *path) }); err != nil {
 		return err
 	}
 	return cmp.Or(s.summary(object{"path": a.word(0), field: paths.Len()}, true, fmt.Sprint(paths.Len(), " ", words)), unlisted)
