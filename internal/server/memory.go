@@ -173,7 +173,7 @@ func (m *memoryMonitor) advice(policy datalimit.Policy, use datalimit.Use) strin
 	return "delete leaked data, or raise memory.dataLimit and the server's memory"
 }
 
-func describeHeld(h pipeline.Held) string {
+func describeHeld(h pipeline.MemoryUse) string {
 	if h.Grown == 0 {
 		return fmt.Sprintf("%d bytes", h.Bytes)
 	}
@@ -187,7 +187,7 @@ func (m *memoryMonitor) topZnodes() string {
 		if z.GrownAt != "" && z.GrownAt != z.Path {
 			where = fmt.Sprintf(" in %.200s", z.GrownAt)
 		}
-		list = append(list, fmt.Sprintf("%.200s (%s%s)", z.Path, describeHeld(z.Held), where))
+		list = append(list, fmt.Sprintf("%.200s (%s%s)", z.Path, describeHeld(z.MemoryUse), where))
 	}
 	return strings.Join(list, ", ")
 }
@@ -195,7 +195,7 @@ func (m *memoryMonitor) topZnodes() string {
 func (m *memoryMonitor) hosts() string {
 	var list []string
 	for _, h := range m.account.Hosts(namedHolders) {
-		list = append(list, fmt.Sprintf("%s (%d sessions, %s)", h.Addr, h.Sessions, describeHeld(h.Held)))
+		list = append(list, fmt.Sprintf("%s (%d sessions, %s)", h.Addr, h.Sessions, describeHeld(h.MemoryUse)))
 	}
 	return strings.Join(list, ", ")
 }
@@ -206,7 +206,7 @@ func (m *memoryMonitor) watchers() string {
 	for _, w := range watchers[:min(len(watchers), namedHolders)] {
 		c := w.Client
 		id := proto.SessionID(c.Session().ID())
-		held := describeHeld(w.Held)
+		held := describeHeld(w.MemoryUse)
 		list = append(list, fmt.Sprintf("%s at %s (%d watches, %s)", id, c.Peer, c.Watches().Len(), held))
 	}
 	return strings.Join(list, ", ")

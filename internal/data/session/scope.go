@@ -44,9 +44,9 @@ func (s *Session) Local() bool { return s.scope.Load() == local }
 // Ended reports whether the session was local and has ended.
 func (s *Session) Ended() bool { return s.scope.Load() == over }
 
-// Raise begins the upgrade of a local session, which Add or Reset completes. It reports
+// BeginUpgrade begins the upgrade of a local session, which Add or Reset completes. It reports
 // whether the session was local.
-func (s *Session) Raise() bool { return s.scope.CompareAndSwap(local, rising) }
+func (s *Session) BeginUpgrade() bool { return s.scope.CompareAndSwap(local, rising) }
 
 // End ends a local session, and reports whether it did. It stays known until
 // Remove.

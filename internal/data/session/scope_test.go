@@ -11,7 +11,7 @@ import (
 func TestScopes(t *testing.T) {
 	tr := NewTracker(10)
 	l, up, g := tr.AddLocal(1, 100, 0), tr.AddLocal(2, 100, 0), tr.Add(3, 100, 0)
-	if !up.Raise() || up.Raise() || g.Raise() || up.Local() || up.Global() || !l.Local() || !g.Global() {
+	if !up.BeginUpgrade() || up.BeginUpgrade() || g.BeginUpgrade() || up.Local() || up.Global() || !l.Local() || !g.Global() {
 		t.Error("only a local session can be raised, once")
 	}
 	if globals, locals := tr.Count(); globals != 1 || locals != 2 {
@@ -23,7 +23,7 @@ func TestScopes(t *testing.T) {
 	if len(ended) != 1 || ended[0] != 1 || !l.Ended() || !l.Closing() || up.Closing() || g.Closing() {
 		t.Errorf("local sessions that expire: %v", ended)
 	}
-	if l.Raise() || l.End() || l.Fail() || up.End() || g.End() || g.Fail() {
+	if l.BeginUpgrade() || l.End() || l.Fail() || up.End() || g.End() || g.Fail() {
 		t.Error("what has ended, or is not local, ends as a local session")
 	}
 	tr.Remove(1)
@@ -45,12 +45,12 @@ func TestScopes(t *testing.T) {
 	}
 
 	known := tr.AddLocal(4, 100, 0)
-	known.Raise()
+	known.BeginUpgrade()
 	if tr.Reset(map[int64]int32{4: 100}, 0); !known.Global() {
 		t.Error("a session that the tree knows is not global")
 	}
 	failed := tr.AddLocal(5, 100, 0)
-	if failed.Raise(); !failed.Fail() || !failed.Ended() {
+	if failed.BeginUpgrade(); !failed.Fail() || !failed.Ended() {
 		t.Error("an upgrade that failed")
 	}
 
@@ -58,7 +58,7 @@ func TestScopes(t *testing.T) {
 	// could be told.
 	tr.Remove(4)
 	late := tr.AddLocal(6, 100, 0)
-	late.Raise()
+	late.BeginUpgrade()
 	ended = nil
 	tr.Expire(9000, note)
 	tr.Reset(map[int64]int32{}, 9000)

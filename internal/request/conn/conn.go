@@ -50,7 +50,7 @@ func newConn(tcp stream, opt *Options, nClosing *atomic.Int64) *conn {
 	c.client = opt.Pipeline.NewClient(c, peer.String(), acl.PeerIP(peer))
 	c.in.tight = c.client.InputIsTight
 	// A client that reads its replies is alive, though its pings may go unread.
-	c.transport = newTransport(tcp, c.client.Took)
+	c.transport = newTransport(tcp, c.client.RecordProgress)
 	if tcp, ok := tcp.(*net.TCPConn); ok && opt.KeepAlive {
 		tcp.SetKeepAlive(true)
 	}

@@ -57,7 +57,7 @@ func (c *conn) handshake(opt *Options, stop <-chan struct{}) (rest []byte, ok bo
 
 // answerWord answers a four-letter word and ends the connection.
 func (c *conn) answerWord(word string, opt *Options) {
-	c.client.Word()
+	c.client.RecordWord()
 	size := len(word)
 	if opt.WordArgument != nil {
 		size += opt.WordArgument(word)

@@ -102,9 +102,9 @@ func (h *handler) Declines(c *conn) bool { return c.client.InputIsTight() }
 func (h *handler) Serve(c *conn, data []byte) (batched bool) {
 	c.serveInput(h.reader, data)
 	c.Flush()
-	return h.reader.Gathered()
+	return h.reader.HasBatchedWrites()
 }
 
-func (h *handler) Finish() { h.reader.Propose() }
+func (h *handler) Finish() { h.reader.SubmitWrites() }
 
-func (h *handler) Proposed() { h.Finished() }
+func (h *handler) Submitted() { h.Finished() }

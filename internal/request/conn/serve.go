@@ -92,7 +92,7 @@ func (s *service) answer(c *conn, decoded, data []byte) {
 	r := s.readers.Get().(*pipeline.Reader)
 	c.serveData(r, decoded)
 	c.serveInput(r, data)
-	r.Propose()
+	r.SubmitWrites()
 	s.readers.Put(r)
 	c.in.Release()
 	if s.hasRounds(c) { // as there, a client that sends before it reads must not block its own reader

@@ -26,16 +26,16 @@ type Limits struct {
 // admission has the limits in force, and counts what the admitted requests hold of them. It decides,
 // and gates.go does the waiting. Any goroutine may use it.
 type admission struct {
-	terms atomic.Pointer[terms]
-	rules limiter.Limiter
+	limits atomic.Pointer[activeLimits]
+	rules  limiter.Limiter
 
-	outstanding gauge        // writes and syncs in flight
-	largeBytes  atomic.Int64 // of the large writes among them
+	outstanding inflightCounter // writes and syncs in flight
+	largeBytes  atomic.Int64    // of the large writes among them
 	input       inputBudget
 }
 
-// terms are the options that SetLimits replaces. Read them here, not in Options.
-type terms struct {
+// activeLimits are the options that SetLimits replaces. Read them here, not in Options.
+type activeLimits struct {
 	Limits
 	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
 	bucket                 *TokenBucket
@@ -54,12 +54,12 @@ type clientAdmission struct {
 }
 
 func (a *admission) init(opt *Options) {
-	a.outstanding.fallen.L = &a.outstanding.mu
+	a.outstanding.decreased.L = &a.outstanding.mu
 	a.set(opt)
 }
 
 func (a *admission) set(opt *Options) {
-	a.terms.Store(&terms{
+	a.limits.Store(&activeLimits{
 		Limits:       opt.Limits,
 		minTimeout:   opt.MinSessionTimeout,
 		maxTimeout:   opt.MaxSessionTimeout,
@@ -71,27 +71,27 @@ func (a *admission) set(opt *Options) {
 }
 
 // negotiate returns the timeout that a session gets if its client asks for askedMs.
-func (t *terms) negotiate(askedMs int32) int32 {
+func (l *activeLimits) negotiate(askedMs int32) int32 {
 	asked := time.Duration(askedMs) * time.Millisecond
-	return int32(min(max(asked, t.minTimeout), t.maxTimeout).Milliseconds())
+	return int32(min(max(asked, l.minTimeout), l.maxTimeout).Milliseconds())
 }
 
 // largeFits reports whether the large requests in flight leave room for q.
-func (a *admission) largeFits(l *Limits, q *call) bool {
-	n := l.largeSize(q)
+func (a *admission) largeFits(l *Limits, req *request) bool {
+	n := l.largeSize(req)
 	return n == 0 || a.largeBytes.Load()+int64(n) <= l.LargeMax
 }
 
 // countLarge counts a write among the large requests in flight, if it is one.
-func (a *admission) countLarge(r *request) {
-	r.large = a.terms.Load().largeSize(&r.call)
-	if r.large > 0 {
-		a.largeBytes.Add(int64(r.large))
+func (a *admission) countLarge(r *queuedRequest) {
+	r.largeBytes = a.limits.Load().largeSize(&r.request)
+	if r.largeBytes > 0 {
+		a.largeBytes.Add(int64(r.largeBytes))
 	}
 }
 
 // count counts writes and syncs as in flight.
-func (a *admission) count(list ...*request) {
+func (a *admission) count(list ...*queuedRequest) {
 	for _, r := range list {
 		r.counted = true
 	}
@@ -99,21 +99,21 @@ func (a *admission) count(list ...*request) {
 }
 
 // uncount takes requests out of the limits. A second call for a request does nothing.
-func (a *admission) uncount(list ...*request) {
+func (a *admission) uncount(list ...*queuedRequest) {
 	var n, common int64
 	for _, r := range list {
-		if r.large > 0 {
-			a.largeBytes.Add(-int64(r.large))
+		if r.largeBytes > 0 {
+			a.largeBytes.Add(-int64(r.largeBytes))
 		}
 		if r.claim != nil {
 			r.claim.Cancel()
 		}
-		common += r.common
+		common += r.commonBytes
 		if r.counted {
 			n++
 		}
-		r.large = 0
-		r.common = 0
+		r.largeBytes = 0
+		r.commonBytes = 0
 		r.counted = false
 	}
 	if common > 0 {
@@ -131,17 +131,17 @@ func (a *admission) wakeAll() {
 }
 
 // largeSize returns the size of a request if it counts as large, and 0 otherwise.
-func (l *Limits) largeSize(q *call) int {
-	if q.row == keeperMultiRead { // it stands for many small requests, and waits for memory of its own
+func (l *Limits) largeSize(req *request) int {
+	if req.operation == keeperMultiRead { // it stands for many small requests, and waits for memory of its own
 		return 0
 	}
-	if n := headerLen + len(q.body); l.LargeThreshold > 0 && n > l.LargeThreshold {
+	if n := headerLen + len(req.body); l.LargeThreshold > 0 && n > l.LargeThreshold {
 		return n
 	}
 	return 0
 }
 
 // mayThrottle reports whether q gets ErrThrottled if it has waited for longer than ThrottledOpWait.
-func (l *Limits) mayThrottle(q *call) bool {
-	return l.ThrottledOpWait > 0 && q.row.kind != kindPing && q.op != proto.OpCloseSession
+func (l *Limits) mayThrottle(req *request) bool {
+	return l.ThrottledOpWait > 0 && req.operation.kind != kindPing && req.op != proto.OpCloseSession
 }

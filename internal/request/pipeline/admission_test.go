@@ -12,14 +12,14 @@ func TestAdmissionCountsARequestOnce(t *testing.T) {
 	opt := Options{Limits: Limits{LargeThreshold: 100, LargeMax: 1000}}
 	var a admission
 	a.init(&opt)
-	write := func(size int) *request {
-		return &request{call: call{row: lookup(proto.OpSetData), body: make([]byte, size-headerLen)}}
+	write := func(size int) *queuedRequest {
+		return &queuedRequest{request: request{operation: lookup(proto.OpSetData), body: make([]byte, size-headerLen)}}
 	}
 	first := write(600)
 	a.countLarge(first)
 	a.count(first)
 	for size, want := range map[int]bool{100: true, 400: true, 401: false} {
-		if got := a.largeFits(&opt.Limits, &write(size).call); got != want {
+		if got := a.largeFits(&opt.Limits, &write(size).request); got != want {
 			t.Errorf("%d bytes fit beside 600 of 1000: %t", size, got)
 		}
 	}

@@ -56,11 +56,11 @@ func (v *viewer) close() {
 	}
 }
 
-// time notes an answered read for report.
-func (v *viewer) time(srv *shared, q *call) {
-	if q.received != v.received {
+// countRead notes an answered read for report.
+func (v *viewer) countRead(srv *shared, req *request) {
+	if req.received != v.received {
 		v.reportLatency(srv)
-		v.received = q.received
+		v.received = req.received
 	}
 	v.reads++
 }
@@ -89,82 +89,82 @@ func (v *viewer) latencies(srv *shared) *meter.Distribution {
 	return &srv.opt.Meters.Reads.Direct
 }
 
-// count counts a reply of so many bytes, for the meters and for top. v is nil, or the viewer that
+// countResponse counts a reply of so many bytes, for the meters and for top. v is nil, or the viewer that
 // has answered the read and reports it later.
-func (c *Client) count(v *viewer, q *call, bytes int) {
+func (c *Client) countResponse(v *viewer, req *request, bytes int) {
 	nth := 0
 	if v == nil {
 		c.srv.opt.Meters.Clients.ReplyBytes.Add(int64(bytes))
 	} else {
-		v.time(c.srv, q)
+		v.countRead(c.srv, req)
 		v.bytes, nth = v.bytes+bytes, v.reads
 	}
-	if q.ticket != nil {
-		q.ticket.Answered(bytes)
+	if req.ticket != nil {
+		req.ticket.Answered(bytes)
 	}
 	if r := c.srv.recorder.Load(); r != nil {
-		if weight := r.Draw(len(q.body)+bytes, uint64(q.received)+uint64(int(q.xid)+nth)<<32); weight > 0 {
-			c.sample(r, weight, q, bytes)
+		if weight := r.Draw(len(req.body)+bytes, uint64(req.received)+uint64(int(req.xid)+nth)<<32); weight > 0 {
+			c.sample(r, weight, req, bytes)
 		}
 	}
 }
 
 // send queues the reply to a call.
-func (c *Client) send(q *call, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
-	c.count(nil, q, reply.HeaderLen+len(record))
+func (c *Client) send(req *request, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
+	c.countResponse(nil, req, reply.HeaderLen+len(record))
 	if code == proto.OK { // Apache counts neither failed writes nor rejected requests
-		c.countOp(q.op)
+		c.countOp(req.op)
 	}
-	if q.row.kind != kindWrite || q.refusal != proto.OK { // the applier logs a write when it has sent the reply
-		c.logSlowRead(q, ending{code, reply.HeaderLen + len(record)}, now, now)
+	if req.operation.kind != kindWrite || req.refusal != proto.OK { // the applier logs a write when it has sent the reply
+		c.logSlowRead(req, responseInfo{code, reply.HeaderLen + len(record)}, now, now)
 	}
-	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: q.xid, Op: q.op, Zxid: z, Code: code, Received: q.received, Sent: now})
+	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: req.xid, Op: req.op, Zxid: z, Code: code, Received: req.received, Sent: now})
 }
 
-// A leftover is what answer leaves for its caller to do without a view or a lock.
-type leftover struct {
+// A deferredWork is what answer leaves for its caller to do without a view or a lock.
+type deferredWork struct {
 	build    func() // builds a reply that takes long
 	needs    int64  // bytes of the budget that an unanswered call needs for its next try
 	reserved int64  // bytes that it has
 }
 
 // finish builds the reply, if that is left, and ends the reservation.
-func (l *leftover) finish(c *Client) {
-	if l.build != nil {
-		l.build()
+func (work *deferredWork) finish(c *Client) {
+	if work.build != nil {
+		work.build()
 	}
-	c.srv.budget.Release(l.reserved)
-	l.build, l.reserved = nil, 0
+	c.srv.budget.Release(work.reserved)
+	work.build, work.reserved = nil, 0
 }
 
-// answer answers a call that needs no transaction. The reply has its place in the queue
+// serveRead answers a call that needs no transaction. The reply has its place in the queue
 // before the view closes, so no event of a watch that the call sets can overtake it.
 // If the reply is large and takes more than is reserved, answer only sets rest.needs.
-func (c *Client) answer(v *viewer, q *call, rest *leftover) {
+func (c *Client) serveRead(v *viewer, req *request, work *deferredWork) {
 	srv := c.srv
-	h := reply.Header{Xid: q.xid, Op: q.op, Zxid: v.enter(c).Zxid(), Received: q.received, Sent: q.received}
-	v.Server, v.Watcher, v.Session, v.IDs, v.Body = &srv.reads, c, c.session.ID(), q.ids, q.body
-	v.Memory = max(rest.reserved, srv.budget.Free())
-	if q.refusal == proto.OK && q.batch != nil {
-		q.batch.begin(c, v, h)
+	h := reply.Header{Xid: req.xid, Op: req.op, Zxid: v.enter(c).Zxid(), Received: req.received, Sent: req.received}
+	v.Server, v.Watcher, v.Session, v.IDs, v.Body = &srv.reads, c, c.session.ID(), req.ids, req.body
+	v.Memory = max(work.reserved, srv.budget.Free())
+	if req.refusal == proto.OK && req.keeperRead != nil {
+		req.keeperRead.begin(c, v, h)
 		return
 	}
-	if q.refusal != proto.OK || q.row.query == nil {
-		c.answerWithoutRecord(v, q)
-		v.time(srv, q)
+	if req.refusal != proto.OK || req.operation.query == nil {
+		c.respondWithoutBody(v, req)
+		v.countRead(srv, req)
 		return
 	}
 	start := c.out.Begin()
-	out, code := q.row.query(&v.Read, start)
+	out, code := req.operation.query(&v.Read, start)
 	h.Code = code
 	if code == query.ErrMemory || code == query.ErrLong {
 		c.out.Cancel()
 		switch {
 		case c.out.Closed(): // the reply would be dropped
 		case code == query.ErrMemory:
-			rest.needs = v.Size
+			work.needs = v.Size
 		default:
-			rest.build = c.answerLater(v, *q, h)
+			work.build = c.beginLongRead(v, *req, h)
 		}
 		v.Build, v.Shared = nil, nil
 		return
@@ -172,22 +172,22 @@ func (c *Client) answer(v *viewer, q *call, rest *leftover) {
 	v.cost += (len(out) - len(start)) / slowBytes
 	c.out.End(out, &h)
 	size := reply.HeaderLen + len(out) - len(start)
-	c.count(v, q, size)
-	c.countOp(q.op)
-	c.logSlowRead(q, ending{code, size}, v.opened, v.opened)
+	c.countResponse(v, req, size)
+	c.countOp(req.op)
+	c.logSlowRead(req, responseInfo{code, size}, v.opened, v.opened)
 }
 
 const whyReplaced = "the server's data was replaced during a long read"
 
-// answerLater takes a long view of the tree and a place in the queue for a long read. The
+// beginLongRead takes a long view of the tree and a place in the queue for a long read. The
 // reply shows the tree as it is now, while writes go on.
-func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
+func (c *Client) beginLongRead(v *viewer, req request, h reply.Header) func() {
 	slot, longView, build, size, latencies := c.out.Hold(), v.View.LongView(), v.Build, v.Size, v.latencies(c.srv)
 	began, shared := v.opened, v.Shared
-	q.body = bytes.Clone(q.body) // for top and the log; the caller reuses its own
+	req.body = bytes.Clone(req.body) // for top and the log; the caller reuses its own
 	return func() {
 		defer longView.Close()
-		q, h := q, h // so that they take no allocations of their own
+		req, h := req, h // so that they take no allocations of their own
 		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)-len(shared)))
 		if !ok {
 			c.out.Discard()
@@ -197,43 +197,43 @@ func (c *Client) answerLater(v *viewer, q call, h reply.Header) func() {
 		h.Code, h.Sent = code, c.srv.now()
 		latencies.Took(h.Sent - h.Received)
 		frameLen := reply.FrameLen(frame, shared)
-		c.count(nil, &q, frameLen)
-		c.countOp(q.op)
-		c.logSlowRead(&q, ending{code, frameLen}, began, h.Sent)
+		c.countResponse(nil, &req, frameLen)
+		c.countOp(req.op)
+		c.logSlowRead(&req, responseInfo{code, frameLen}, began, h.Sent)
 		c.out.FillShared(slot, frame, shared, &h)
 	}
 }
 
-func (c *Client) answerWithoutRecord(v *viewer, q *call) {
-	code := q.refusal
+func (c *Client) respondWithoutBody(v *viewer, req *request) {
+	code := req.refusal
 	switch {
 	case code != proto.OK:
-		c.auditUnapplied(q, audit.Failure)
-		if q.ticket != nil {
-			q.ticket.Failed()
+		c.auditUnapplied(req, audit.Failure)
+		if req.ticket != nil {
+			req.ticket.Failed()
 		}
-	case q.row.kind == kindSetWatches:
-		code = c.setWatches(v, q)
+	case req.operation.kind == kindSetWatches:
+		code = c.setWatches(v, req)
 		if code == proto.ErrQuotaExceeded { // no client reads this answer, so it would miss its events in silence
 			c.abort(whyNoWatches)
 			return
 		}
-	case q.row.kind == kindLeave:
+	case req.operation.kind == kindLeave:
 		c.srv.endLocal(c.session)
 		defer c.link.Last("")
 	default:
-		c.send(q, -1, proto.ErrUnimplemented, nil, c.srv.now())
-		c.link.Hangup("unknown operation " + q.op.String())
+		c.send(req, -1, proto.ErrUnimplemented, nil, c.srv.now())
+		c.link.Hangup("unknown operation " + req.op.String())
 		return
 	}
-	c.send(q, v.View.Zxid(), code, nil, c.srv.now())
+	c.send(req, v.View.Zxid(), code, nil, c.srv.now())
 }
 
 // setWatches sets the watches of a setWatches, and queues the events that they missed.
-func (c *Client) setWatches(v *viewer, q *call) proto.Code {
-	list := proto.SetWatches{WithPersistent: q.op == proto.OpSetWatches2}
+func (c *Client) setWatches(v *viewer, req *request) proto.Code {
+	list := proto.SetWatches{WithPersistent: req.op == proto.OpSetWatches2}
 	v.close() // the list may be long
-	d := jute.Decoder(q.body)
+	d := jute.Decoder(req.body)
 	d.Limit(v.MaxRecord)
 	list.Fields(&d)
 	v.enter(c)
@@ -270,12 +270,12 @@ func (s *shared) endLocal(local *session.Session) {
 const stalledAfter = 3 * time.Second
 
 // reserve waits for what the call needs. It reports false if the reply is no longer wanted.
-func (l *leftover) reserve(c *Client) bool {
+func (work *deferredWork) reserve(c *Client) bool {
 	srv, since := c.srv, c.srv.now()
-	ok := l.needs == 0 || srv.budget.TryReserve(l.needs)
+	ok := work.needs == 0 || srv.budget.TryReserve(work.needs)
 	if !ok {
 		srv.counts.MemoryWaits.Add(1)
-		ok = srv.budget.Reserve(l.needs, func() bool {
+		ok = srv.budget.Reserve(work.needs, func() bool {
 			if srv.now()-since > stalledAfter {
 				srv.disconnectStalled(c.maxSilence())
 			}
@@ -283,9 +283,9 @@ func (l *leftover) reserve(c *Client) bool {
 		})
 	}
 	if ok {
-		l.reserved = l.needs
+		work.reserved = work.needs
 	}
-	l.needs = 0
+	work.needs = 0
 	return ok
 }
 

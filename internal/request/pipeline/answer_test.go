@@ -108,10 +108,10 @@ func TestEventsComeBehindTheLongRead(t *testing.T) {
 	w.send(proto.OpExists, &proto.PathWatch{Path: "/many"}) // a burst
 	w.end()
 	w.read()
-	q := &call{xid: 77, op: proto.OpGetChildren, row: lookup(proto.OpGetChildren), body: jute.Marshal(&proto.PathWatch{Path: "/many", Watch: true})}
+	q := &request{xid: 77, op: proto.OpGetChildren, operation: lookup(proto.OpGetChildren), body: jute.Marshal(&proto.PathWatch{Path: "/many", Watch: true})}
 	var v viewer
-	rest := leftover{reserved: math.MaxInt64}
-	w.c.answer(&v, q, &rest)
+	rest := deferredWork{reserved: math.MaxInt64}
+	w.c.serveRead(&v, q, &rest)
 	v.close()
 	if rest.needs != 0 || rest.build == nil {
 		t.Fatal("a long read is answered at once")
@@ -214,8 +214,8 @@ func TestLargeRepliesAskForTheirSize(t *testing.T) {
 	for _, op := range []proto.OpCode{proto.OpGetEphemerals, proto.OpGetChildren} {
 		rec := &proto.PathWatch{Path: dir}
 		var v viewer
-		var rest leftover
-		w.c.answer(&v, &call{op: op, row: lookup(op), body: jute.Marshal(rec)}, &rest)
+		var rest deferredWork
+		w.c.serveRead(&v, &request{op: op, operation: lookup(op), body: jute.Marshal(rec)}, &rest)
 		needs := rest.needs
 		v.close()
 		w.yields.Store(0)

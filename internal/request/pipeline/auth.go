@@ -19,9 +19,9 @@ import (
 // overtake those of earlier requests, and only later requests have the new identities.
 // auth and sasl report whether the connection goes on. If not, why is for the log.
 
-func (c *Client) auth(q *call) (ok bool, why string) {
+func (c *Client) auth(req *request) (ok bool, why string) {
 	var a proto.Auth
-	if err := jute.Unmarshal(q.body, &a); err != nil {
+	if err := jute.Unmarshal(req.body, &a); err != nil {
 		return false, "auth packet cannot be read: " + err.Error()
 	}
 	ids, outcome := c.srv.opt.ACL.Authenticate(a.Scheme, a.Auth, c.PeerIP, c.IDs())
@@ -31,14 +31,14 @@ func (c *Client) auth(q *call) (ok bool, why string) {
 	switch outcome {
 	case acl.Granted:
 		if tooMany(ids) {
-			c.send(q, 0, proto.ErrAuthFailed, nil, c.srv.now())
+			c.send(req, 0, proto.ErrAuthFailed, nil, c.srv.now())
 			return false, c.authFailed("authentication failed: the connection's identities are too many or too long")
 		}
 		c.ids.Store(&ids)
-		c.send(q, 0, proto.OK, nil, c.srv.now())
+		c.send(req, 0, proto.OK, nil, c.srv.now())
 		return true, ""
 	case acl.Refused:
-		c.send(q, 0, proto.ErrAuthFailed, nil, c.srv.now())
+		c.send(req, 0, proto.ErrAuthFailed, nil, c.srv.now())
 	}
 	if jute.IsNull(a.Scheme) {
 		return false, c.authFailed("authentication with scheme (null) failed")
@@ -74,9 +74,9 @@ func tooMany(ids []acl.ID) bool {
 }
 
 // sasl answers one token (docs/protocol/auth.md#sasl).
-func (c *Client) sasl(q *call) (ok bool, why string) {
+func (c *Client) sasl(req *request) (ok bool, why string) {
 	var t proto.SASLToken
-	if err := jute.Unmarshal(q.body, &t); err != nil {
+	if err := jute.Unmarshal(req.body, &t); err != nil {
 		return false, "sasl packet cannot be read: " + err.Error()
 	}
 	if t.Token == nil {
@@ -90,7 +90,7 @@ func (c *Client) sasl(q *call) (ok bool, why string) {
 	if code == proto.OK && why != "" {
 		c.srv.opt.Logger.Warn("the client stays connected because of allowSaslFailedClients", "peer", c.Peer, "why", why)
 	}
-	c.send(q, 0, code, reply.AppendBuffer(nil, challenge), c.srv.now())
+	c.send(req, 0, code, reply.AppendBuffer(nil, challenge), c.srv.now())
 	return code == proto.OK, why
 }
 

@@ -17,8 +17,8 @@ import (
 // turn like any other. Its reader then sends the reply in parts, and serves no later request
 // meanwhile. So the frame needs no copy, and no later reply overtakes the event of a late watch.
 
-// A batch is one of Keeper's reads on its way. It implements query.Stream.
-type batch struct {
+// A keeperRead is one of Keeper's reads on its way. It implements query.Stream.
+type keeperRead struct {
 	*query.Batch
 	c *Client // nil until the read has begun
 
@@ -30,8 +30,8 @@ type batch struct {
 	unsent    int           // bytes of the frame
 
 	// The reasons to end early.
-	unwanted bool // the client has gone, or the server stops
-	costly   bool // it has retained too much
+	unwanted       bool // the client has gone, or the server stops
+	retainsTooMuch bool // it has retained too much
 }
 
 const (
@@ -47,48 +47,48 @@ const (
 // other server could read it from the log. ClickHouse knows one limit for all requests, and would
 // lose its session with the connection, so a write gets an error. It reports false if it has
 // disconnected the client.
-func (r *Reader) checkSize(c *Client, q *call) bool {
-	p, size := r.p, headerLen+len(q.body)
-	if size <= p.opt.MaxRequest || q.row == keeperMultiRead {
+func (rd *Reader) checkSize(c *Client, req *request) bool {
+	p, size := rd.p, headerLen+len(req.body)
+	if size <= p.opt.MaxRequest || req.operation == keeperMultiRead {
 		return true
 	}
 	c.RecordRefusal(usage.Oversized, fmt.Sprintf("%d bytes, limit %d", size, p.opt.MaxRequest))
-	if q.row.kind != kindWrite {
-		r.disconnect(c, fmt.Sprintf("%v of %d bytes is longer than %d (jute.maxbuffer)", q.op, size, p.opt.MaxRequest))
+	if req.operation.kind != kindWrite {
+		rd.disconnect(c, fmt.Sprintf("%v of %d bytes is longer than %d (jute.maxbuffer)", req.op, size, p.opt.MaxRequest))
 		return false
 	}
 	note, ok := p.oversizeLines.Allow(p.opt.Scheduler.Now(), oversizeLinesPerSecond)
 	if ok {
-		args := []any{"op", q.op.String(), "bytes", size, "jute.maxbuffer", p.opt.MaxRequest,
+		args := []any{"op", req.op.String(), "bytes", size, "jute.maxbuffer", p.opt.MaxRequest,
 			"session", proto.SessionID(c.session.ID()), "peer", c.Peer}
 		p.opt.Logger.Warn("a write is longer than jute.maxbuffer, and is refused", append(args, note...)...)
 	}
-	q.refusal = proto.ErrBadArguments
-	q.body = q.body[:min(len(q.body), oversizeKept)]
+	req.refusal = proto.ErrBadArguments
+	req.body = req.body[:min(len(req.body), oversizeKept)]
 	return true
 }
 
-// batched reports whether the operation is one of Keeper's reads.
-func (o *operation) batched() bool {
+// isKeeperRead reports whether the operation is one of Keeper's reads.
+func (o *operation) isKeeperRead() bool {
 	return o == keeperMultiRead || o.feature != 0 && o.kind == kindRead
 }
 
 // decodeMembers sets the batch of one of Keeper's reads. That takes too long for a view.
-func (q *call) decodeMembers(limit int) (code proto.Code) {
+func (req *request) decodeMembers(limit int) (code proto.Code) {
 	var b *query.Batch
-	if q.row == keeperMultiRead {
-		b, code = query.DecodeMulti(q.body, limit, func(op proto.OpCode) *query.Member { return lookupKeeper(op).member })
+	if req.operation == keeperMultiRead {
+		b, code = query.DecodeMulti(req.body, limit, func(op proto.OpCode) *query.Member { return lookupKeeper(op).member })
 	} else {
-		b, code = q.row.member.DecodeAlone(q.body, limit)
+		b, code = req.operation.member.DecodeAlone(req.body, limit)
 	}
 	if code == proto.OK {
-		q.batch = &batch{Batch: b}
+		req.keeperRead = &keeperRead{Batch: b}
 	}
 	return code
 }
 
 // begin takes a long view of the tree and a place in the reply queue.
-func (b *batch) begin(c *Client, v *viewer, h reply.Header) {
+func (b *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
 	if c.srv.stopped.Load() { // the reader may have left, and its frame with it
 		c.abort("")
 		return
@@ -99,7 +99,7 @@ func (b *batch) begin(c *Client, v *viewer, h reply.Header) {
 }
 
 // stream sends the reply of a batch that has begun.
-func (b *batch) stream(q *call) {
+func (b *keeperRead) stream(req *request) {
 	defer b.Close()
 	c, h := b.c, &b.header
 	size, code, ok := b.Measure(b)
@@ -119,20 +119,22 @@ func (b *batch) stream(q *call) {
 	}
 	h.Sent = c.srv.now()
 	b.latencies.Took(h.Sent - h.Received)
-	c.count(nil, q, reply.HeaderLen+size)
-	c.countOp(q.op)
-	c.logSlowRead(q, ending{code, reply.HeaderLen + size}, b.began, h.Sent)
+	c.countResponse(nil, req, reply.HeaderLen+size)
+	c.countOp(req.op)
+	c.logSlowRead(req, responseInfo{code, reply.HeaderLen + size}, b.began, h.Sent)
 	c.out.FillLast(b.slot, last, h, reply.HeaderLen+size)
 }
 
 // newPart returns a buffer for the next part, with room for the member that fills it.
-func (b *batch) newPart() []byte { return make([]byte, 0, min(b.unsent, reply.Small+reply.Small/8)) }
+func (b *keeperRead) newPart() []byte {
+	return make([]byte, 0, min(b.unsent, reply.Small+reply.Small/8))
+}
 
 // Missed implements query.Stream.
-func (b *batch) Missed(e proto.EventType, path string) { b.c.sendMissed(nil, e, path) }
+func (b *keeperRead) Missed(e proto.EventType, path string) { b.c.sendMissed(nil, e, path) }
 
 // Pause implements query.Stream.
-func (b *batch) Pause(part []byte) ([]byte, bool) {
+func (b *keeperRead) Pause(part []byte) ([]byte, bool) {
 	c := b.c
 	c.touch(c.srv.now()) // its pings are not read meanwhile
 	if len(part) < reply.Small {
@@ -151,23 +153,23 @@ func (b *batch) Pause(part []byte) ([]byte, bool) {
 
 // wanted reports whether the batch may go on. While it runs, the tree keeps the old state of all
 // that others write. So a client that read slowly could otherwise fill the memory.
-func (b *batch) wanted() bool {
+func (b *keeperRead) wanted() bool {
 	c, now := b.c, b.c.srv.now()
 	if now-b.checked > batchGrace {
 		b.checked = now
 		b.unwanted = b.unwanted || !c.link.Alive()
 	}
 	b.unwanted = b.unwanted || c.out.Closed() || c.revoked.Load() || c.srv.stopped.Load()
-	b.costly = b.costly || now-b.began > batchGrace && b.Retained() > int64(c.srv.opt.MaxBatch)
-	return !b.unwanted && !b.costly
+	b.retainsTooMuch = b.retainsTooMuch || now-b.began > batchGrace && b.Retained() > int64(c.srv.opt.MaxBatch)
+	return !b.unwanted && !b.retainsTooMuch
 }
 
 // whyEnded returns what to log about a batch that has ended early.
-func (b *batch) whyEnded() string {
+func (b *keeperRead) whyEnded() string {
 	switch {
 	case b.unwanted:
 		return ""
-	case b.costly:
+	case b.retainsTooMuch:
 		return "read a large response too slowly, forcing the server to retain too much overwritten data"
 	}
 	return whyReplaced

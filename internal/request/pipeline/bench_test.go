@@ -70,7 +70,7 @@ func (m *memoryLog) commit(p *Pipeline) {
 func (m *memoryLog) serve(p *Pipeline, c *Client, r *Reader, frame []byte, last bool) {
 	m.frame = append(binary.BigEndian.AppendUint32(m.frame[:0], uint32(len(frame))), frame...)
 	r.Serve(c, m.frame)
-	r.Propose()
+	r.SubmitWrites()
 	if last {
 		m.commit(p)
 	}
@@ -105,7 +105,7 @@ func benchPipeline(b testing.TB, znodes int) (*Pipeline, *memoryLog, *Client, []
 		}
 		paths[i] = fmt.Sprintf("/d%03d/n%06d", i/1000, i)
 		reader.Serve(c, withLengths(frameOf(1, proto.OpCreate, &proto.Create{Path: paths[i], Data: make([]byte, 100), ACL: open})))
-		reader.Propose()
+		reader.SubmitWrites()
 		log.commit(p)
 	}
 	return p, log, c, paths
@@ -223,7 +223,7 @@ func BenchmarkRead(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		reader.Serve(c, frames[i*7919%len(frames)])
-		reader.Propose()
+		reader.SubmitWrites()
 		c.link.Flush()
 	}
 }

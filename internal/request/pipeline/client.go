@@ -38,23 +38,23 @@ type shared struct {
 	leases    Leases
 	clients   clientTable
 
-	slowLines, heldLines, oversizeLines logging.Limiter
+	slowLines, throttledLines, oversizeLines logging.Limiter
 
 	applied atomic.Int64 // zxid of the last batch that was applied
 	sweptAt atomic.Int64 // when disconnectStalled has last searched
 
-	paused  atomic.Bool // an election runs, and reads wait
-	loading atomic.Bool // the tree is being replaced, so a view may take long
-	closed  atomic.Bool // no more writes are taken; set under Pipeline.mu
-	stopped atomic.Bool // closed, and nothing waits for the requests in flight any more
-	offered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
+	paused        atomic.Bool // an election runs, and reads wait
+	loading       atomic.Bool // the tree is being replaced, so a view may take long
+	closed        atomic.Bool // no more writes are taken; set under Pipeline.mu
+	stopped       atomic.Bool // closed, and nothing waits for the requests in flight any more
+	keeperOffered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
 
 	refusalsMu sync.Mutex
 	refusals   map[usage.RefusalKind]usage.Refusal
 
-	usageMu  sync.Mutex
-	recorder atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
-	lastLook time.Duration                  // the last call of Usage
+	usageMu     sync.Mutex
+	recorder    atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
+	usageReadAt time.Duration                  // the last call of Usage
 }
 
 // Counts are the counters of a Pipeline.
@@ -104,18 +104,18 @@ type Client struct {
 	out     reply.Queue
 
 	// The handshake sets these before it closes ready.
-	hello     proto.ConnectRequest
-	timeoutMs int32
-	readOnly  bool // a server without a quorum accepted it
-	session   *session.Session
-	greeted   time.Duration // when the handshake was answered
-	ready     chan struct{}
+	connectRequest proto.ConnectRequest
+	timeoutMs      int32
+	readOnly       bool // a server without a quorum accepted it
+	session        *session.Session
+	acceptedAt     time.Duration // when the handshake was answered
+	ready          chan struct{}
 
 	// A connection ends in up to three steps: readerState.gone, and these two.
 	revoked  atomic.Bool // its session has ended or moved, so no more writes are taken
 	detached atomic.Bool // it is closed, so no more replies are built
 
-	relies atomic.Bool // it was told of Keeper's operations, or has sent one
+	usesKeeperOps atomic.Bool // it was told of Keeper's operations, or has sent one
 
 	// Each of these has one owner or lock, which its type names.
 	reader    readerState
@@ -129,12 +129,12 @@ type Client struct {
 
 // readerState is the part of a Client that its reader owns.
 type readerState struct {
-	gone       bool // no more frames are served
-	wroteMuch  bool // its last write was above WritingMax
-	spoke      bool // it has sent a request
-	keeperForm bool // its multiReads have Keeper's form
-	held       heldState
-	login      login
+	gone        bool // no more frames are served
+	wroteLarge  bool // its last write was above WritingMax
+	sentRequest bool // it has sent a request
+	keeperForm  bool // its multiReads have Keeper's form
+	keepalive   keepaliveState
+	login       login
 }
 
 // applierState is the part of a Client that the applier owns.
@@ -175,7 +175,7 @@ func (c *Client) Session() *session.Session {
 func (c *Client) TimeoutMs() int32 { return c.timeoutMs }
 
 // OldHandshake reports whether the handshake lacked the field readOnly. The client must have a session.
-func (c *Client) OldHandshake() bool { return c.hello.OldClient }
+func (c *Client) OldHandshake() bool { return c.connectRequest.OldClient }
 
 // IDs returns the client's identities.
 func (c *Client) IDs() []acl.ID { return *c.ids.Load() }
@@ -192,9 +192,9 @@ func (c *Client) Waiting() int { return int(c.queue.length.Load()) }
 // Gone reports whether the reader must stop serving the client.
 func (c *Client) Gone() bool { return c.reader.gone }
 
-// Took records that the client has read a part of a long reply. That keeps its session
+// RecordProgress records that the client has read a part of a long reply. That keeps its session
 // alive, since its pings may not be read meanwhile.
-func (c *Client) Took() {
+func (c *Client) RecordProgress() {
 	c.out.Progress()
 	if c.Session() != nil && !c.revoked.Load() {
 		c.touch(c.srv.now())

@@ -11,8 +11,8 @@ import (
 	"paddock/proto"
 )
 
-func newComparison(log *strings.Builder) *Comparison {
-	m := new(Comparison)
+func newComparison(log *strings.Builder) *DigestChecker {
+	m := new(DigestChecker)
 	m.init(&Options{Digest: true, Logger: slog.New(slog.NewTextHandler(log, nil))}, new(atomic.Int64))
 	m.Guard(true)
 	return m
@@ -29,10 +29,10 @@ func TestFailedRequestCarriesTheComparisonOn(t *testing.T) {
 	m.applied(7, predicted(1, 7))
 	m.applied(8, &proto.Txn{Zxid: 2, Type: proto.OpError})
 	m.publish(2)
-	if got := m.match(0); got != (Match{Zxid: 2}) {
+	if got := m.result(0); got != (DigestResult{Zxid: 2}) {
 		t.Errorf("the comparison is %+v", got)
 	}
-	if got := m.shown; got != (Digest{2, 7}) {
+	if got := m.published; got != (Digest{2, 7}) {
 		t.Errorf("the proof is %+v, which no follower has compared", got)
 	}
 }
@@ -60,8 +60,8 @@ func TestComparisonOfTransactions(t *testing.T) {
 				m.applied(got, predicted(proto.Zxid(i+1), right))
 			}
 			mismatches, lines := int(m.mismatches.Load()), strings.Count(log.String(), "\n")
-			if mismatches != tc.mismatches || lines != tc.lines || m.Shut() != tc.shut {
-				t.Errorf("%d mismatches, %d lines, shut %t", mismatches, lines, m.Shut())
+			if mismatches != tc.mismatches || lines != tc.lines || m.RefusesClients() != tc.shut {
+				t.Errorf("%d mismatches, %d lines, shut %t", mismatches, lines, m.RefusesClients())
 			}
 		})
 	}
@@ -74,22 +74,22 @@ func TestComparisonWhenARoleBegins(t *testing.T) {
 		next  role
 		tree  Digest
 		shows proto.Zxid
-		want  Match
+		want  DigestResult
 	}{
-		{"the leader's tree", new(learner), Digest{5, 7}, 5, Match{1, 5, false}},
-		{"another tree", new(learner), Digest{5, 8}, 5, Match{1, 5, true}},
-		{"another zxid", new(learner), Digest{4, 8}, 4, Match{1, -1, false}},
-		{"a fuzzy tree", new(learner), Digest{5, 8}, 6, Match{1, -1, false}},
-		{"a leader", new(leader), Digest{5, 8}, 5, Match{1, 5, false}},
+		{"the leader's tree", new(learner), Digest{5, 7}, 5, DigestResult{1, 5, false}},
+		{"another tree", new(learner), Digest{5, 8}, 5, DigestResult{1, 5, true}},
+		{"another zxid", new(learner), Digest{4, 8}, 4, DigestResult{1, -1, false}},
+		{"a fuzzy tree", new(learner), Digest{5, 8}, 6, DigestResult{1, -1, false}},
+		{"a leader", new(leader), Digest{5, 8}, 5, DigestResult{1, 5, false}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			leaders, m := newComparison(new(strings.Builder)), newComparison(new(strings.Builder))
 			leaders.reset(Digest{5, 7}, 5, false)
 			m.reset(tc.tree, tc.shows, false)
-			m.Expect(leaders.Proof())
+			m.Expect(leaders.EncodedDigest())
 			m.beginRole(tc.next, tc.shows)
-			if got := m.match(epoch); got != tc.want || m.Shut() != tc.want.Differs {
-				t.Errorf("the comparison is %+v, shut %t", got, m.Shut())
+			if got := m.result(epoch); got != tc.want || m.RefusesClients() != tc.want.Differs {
+				t.Errorf("the comparison is %+v, shut %t", got, m.RefusesClients())
 			}
 		})
 	}
@@ -101,19 +101,19 @@ func TestProofHoldsAcrossFailedRequests(t *testing.T) {
 	for name, tc := range map[string]struct {
 		tree uint64
 		next proto.OpCode
-		want Match
+		want DigestResult
 	}{
-		"the leader's tree":       {7, proto.OpError, Match{1, 6, false}},
-		"another tree":            {8, proto.OpError, Match{1, 6, true}},
-		"a tree that has changed": {8, proto.OpCreate, Match{1, -1, false}},
+		"the leader's tree":       {7, proto.OpError, DigestResult{1, 6, false}},
+		"another tree":            {8, proto.OpError, DigestResult{1, 6, true}},
+		"a tree that has changed": {8, proto.OpCreate, DigestResult{1, -1, false}},
 	} {
 		leaders, m := newComparison(new(strings.Builder)), newComparison(new(strings.Builder))
 		leaders.reset(Digest{5, 7}, 5, false)
 		m.reset(Digest{5, tc.tree}, 5, false)
 		m.applied(tc.tree, &proto.Txn{Zxid: 6, Type: tc.next})
-		m.Expect(leaders.Proof())
+		m.Expect(leaders.EncodedDigest())
 		m.beginRole(new(learner), 5)
-		if got := m.match(epoch); got != tc.want {
+		if got := m.result(epoch); got != tc.want {
 			t.Errorf("%s: the comparison is %+v", name, got)
 		}
 	}

@@ -22,7 +22,7 @@ func (p *Pipeline) End(id int64) {
 		return
 	}
 	if l, ok := p.role().(*leader); ok && s.SetClosing() {
-		l.submitOwn(proto.OpCloseSession, id, "")
+		l.proposeOwn(proto.OpCloseSession, id, "")
 	}
 	// A leader takes a closeSession from any learner. Its cxid is that of an expiry, so it answers no request.
 	p.asLearner(func(l *learner) { l.up.Forward(id, 0, proto.OpCloseSession, nil, nil) })

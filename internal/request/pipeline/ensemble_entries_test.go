@@ -202,14 +202,14 @@ func testForwardedBatches(t *testing.T, size int) {
 		rows = append(rows, row{own, fmt.Sprint("create /x", i), proto.OK})
 	}
 	for rows := range slices.Chunk(rows, size) {
-		var batch []pipeline.Asked
+		var batch []pipeline.ForwardedRequest
 		for i, r := range rows {
 			q := parse(r.request)
-			batch = append(batch, pipeline.Asked{From: 2, Session: r.session, Cxid: int32(5 + i), Op: q.op, Body: q.body},
-				pipeline.Asked{From: 2, Session: r.session, Op: proto.OpSync}) // the driver answers syncs
+			batch = append(batch, pipeline.ForwardedRequest{From: 2, Session: r.session, Cxid: int32(5 + i), Op: q.op, Body: q.body},
+				pipeline.ForwardedRequest{From: 2, Session: r.session, Op: proto.OpSync}) // the driver answers syncs
 		}
 		before := e.proposed()
-		e.leader.p.Remote(batch)
+		e.leader.p.ProposeForwarded(batch)
 		txns := e.txns(before)
 		if len(txns) != len(rows) {
 			t.Fatalf("%d requests become %d transactions", len(rows), len(txns))
@@ -248,7 +248,7 @@ func FuzzRemote(f *testing.F) {
 		if proto.OpCode(op) != proto.OpSync {
 			want++
 		}
-		e.leader.p.Remote([]pipeline.Asked{{From: 2, Session: session, Cxid: cxid, Op: proto.OpCode(op), Body: body,
+		e.leader.p.ProposeForwarded([]pipeline.ForwardedRequest{{From: 2, Session: session, Cxid: cxid, Op: proto.OpCode(op), Body: body,
 			IDs: []proto.ClientInfo{{Scheme: "ip", User: "127.0.0.1"}}}})
 		if got := e.proposed(); got != want {
 			t.Fatalf("%d transactions in the log, want %d", got, want)

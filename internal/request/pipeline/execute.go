@@ -12,17 +12,17 @@ import (
 	"slices"
 )
 
-// An outcome connects a write with the transaction that it becomes if it does not fail.
-type outcome interface {
-	// is reports whether the leader can have made t from s.
-	is(s *prepare.Step, t *proto.Txn) bool
+// An txnApplier connects a write with the transaction that it becomes if it does not fail.
+type txnApplier interface {
+	// matches reports whether the leader can have made t from s.
+	matches(s *prepare.Step, t *proto.Txn) bool
 	// execute changes the tree by t, and appends the record of the reply to out. asked is the
 	// write that t was made from. prepared is the same, or an empty one if another server made t.
 	execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
 }
 
 // execute applies t, and returns the reply to the request r, which may be nil.
-func execute(w tree.Writer, t *proto.Txn, r *request, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func execute(w tree.Writer, t *proto.Txn, r *queuedRequest, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	defer w.Done(t.Zxid)
 	if e, ok := t.Body.(*proto.ErrorTxn); ok {
 		return out, e.Err
@@ -31,21 +31,21 @@ func execute(w tree.Writer, t *proto.Txn, r *request, prepared *prepare.Step, ou
 		w.Apply(t)
 		return out, proto.OK
 	}
-	return r.row.reply.execute(w, t, &r.write.Step, prepared, out)
+	return r.operation.apply.execute(w, t, &r.write.Step, prepared, out)
 }
 
-// A result is the outcome of a write that becomes a transaction of its own type. It appends the
+// A singleApplier is the outcome of a write that becomes a transaction of its own type. It appends the
 // reply to a transaction with that body, which has created or changed the znode n. n is 0 after
 // a delete, or if the tree differs from the leader's.
-type result func(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
+type singleApplier func(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
 
-func (result) is(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
+func (singleApplier) matches(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
 
-func (f result) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (f singleApplier) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
 }
 
-var noRecord result = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
+var noRecord singleApplier = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
 
 func appendPath(out []byte, _ tree.View, body jute.Record, _ tree.Ref) []byte {
 	return reply.AppendString(out, body.(*proto.CreateTxn).Path)
@@ -75,10 +75,10 @@ func appendNode(out []byte, v tree.View, _ jute.Record, n tree.Ref) []byte {
 	return reply.AppendStat(reply.AppendBuffer(out, v.Data(n)), v.Stat(n))
 }
 
-// results is the outcome of a multi: the result of each step.
-type results struct{}
+// multiApplier is the outcome of a multi: the result of each step.
+type multiApplier struct{}
 
-func (results) is(s *prepare.Step, t *proto.Txn) bool {
+func (multiApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	m, ok := t.Body.(*proto.MultiTxn)
 	if !ok || !s.Keeper || m.Failed() {
 		return ok && len(m.Ops) == len(s.Steps)
@@ -90,7 +90,7 @@ func (results) is(s *prepare.Step, t *proto.Txn) bool {
 	return len(own) > 0 && len(rest) == 0
 }
 
-func (results) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	body := t.Body.(*proto.MultiTxn)
 	if body.Failed() {
 		return appendFailedMulti(out, body)
@@ -107,7 +107,7 @@ func (results) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Ste
 		if s := &asked.Steps[i]; s.Keeper {
 			var own []proto.SubTxn
 			own, rest = s.Effect(rest)
-			out = lookupKeeper(s.Op).reply.(effect).apply(w, t, own, s, found, reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op}))
+			out = lookupKeeper(s.Op).apply.(keeperApplier).applyOps(w, t, own, s, found, reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op}))
 			continue
 		}
 		op := rest[0]
@@ -116,7 +116,7 @@ func (results) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Ste
 		if op.Type == proto.OpCreateContainer || op.Type == proto.OpCreateTTL {
 			h.Type = proto.OpCreate2
 		}
-		out = lookup(op.Type).reply.(result)(reply.AppendMultiHeader(out, h), w.View(), op.Body, w.ApplyFound(t, op, found))
+		out = lookup(op.Type).apply.(singleApplier)(reply.AppendMultiHeader(out, h), w.View(), op.Body, w.ApplyFound(t, op, found))
 	}
 	return reply.AppendMultiHeader(out, proto.MultiEnd), proto.OK
 }

@@ -31,10 +31,10 @@ func (e *expiry) run() {
 	p := e.p
 	// A server that does not lead discards the counted pauses, since becoming the leader starts all
 	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
-	k := p.leases.last()
+	contact := p.leases.last()
 	role, now := p.role(), p.now()
-	stopped, counted := e.ownPause(now), k.Paused-e.paused
-	e.paused = k.Paused
+	stopped, counted := e.ownPause(now), contact.Paused-e.paused
+	e.paused = contact.Paused
 
 	if _, leads := role.(*leader); !leads || !p.leases.enabled.Load() {
 		e.addPause(now, stopped, 2*p.opt.Tick)
@@ -43,9 +43,9 @@ func (e *expiry) run() {
 	}
 	// The counted pauses include those of the leader's own process. Sessions expire as of Heard, and
 	// not as of now, since later touches may not have arrived.
-	e.addPause(now, counted, k.Respite)
-	if k.Leads != 0 && k.Heard >= k.NoExpiryBefore {
-		e.expire(role, k.Heard-k.Unsettled)
+	e.addPause(now, counted, contact.Respite)
+	if contact.Leads != 0 && contact.Heard >= contact.NoExpiryBefore {
+		e.expire(role, contact.Heard-contact.Unsettled)
 	}
 }
 
@@ -66,13 +66,13 @@ func (e *expiry) ownPause(now time.Duration) time.Duration {
 
 // addPause adds a pause to the timeouts of the sessions. The respite gives their clients the time to
 // be heard again.
-func (e *expiry) addPause(now, length, respite time.Duration) {
+func (e *expiry) addPause(now, length, grace time.Duration) {
 	if length <= 0 {
 		return
 	}
 	lengthMs := length.Milliseconds() + 1 // rounded up, since a lease may rest on every part of it
 	e.p.counts.ExpiryPausedMs.Add(lengthMs)
-	e.p.sessions.Pause(now.Milliseconds(), lengthMs, respite.Milliseconds())
+	e.p.sessions.Pause(now.Milliseconds(), lengthMs, grace.Milliseconds())
 }
 
 func (e *expiry) expire(role role, at time.Duration) {
@@ -134,6 +134,6 @@ func (l *leader) reap(path string) {
 	v.Close()
 	if exists {
 		l.p.counts.Reaped.Add(1)
-		l.submitOwn(proto.OpDeleteContainer, 0, path)
+		l.proposeOwn(proto.OpDeleteContainer, 0, path)
 	}
 }

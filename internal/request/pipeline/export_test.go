@@ -12,7 +12,7 @@ import (
 // ProposeExpiry proposes the end of a global session, as its timeout does.
 func (p *Pipeline) ProposeExpiry(id int64) {
 	if l, ok := p.role().(*leader); ok {
-		l.submitOwn(proto.OpCloseSession, id, "")
+		l.proposeOwn(proto.OpCloseSession, id, "")
 	}
 }
 
@@ -25,7 +25,7 @@ func (p *Pipeline) DisconnectAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.dropAll("test")
-	p.refuseOpening("test", anyRequest)
+	p.refuseNewSessions("test", anyRequest)
 	for _, c := range p.endResumes() {
 		c.refuse("test")
 	}

@@ -34,15 +34,15 @@ func firstPath(body []byte) []byte {
 }
 
 // appendPaths appends the paths that a call names. They point into its body.
-func (q *call) appendPaths(paths []string, limit int) []string {
-	switch path := firstPath(q.body); {
-	case q.batch != nil:
-		paths = q.batch.AppendPaths(paths)
-	case q.row.paths == inSteps:
-		d := jute.AliasDecoder(q.body)
+func (req *request) appendPaths(paths []string, limit int) []string {
+	switch path := firstPath(req.body); {
+	case req.keeperRead != nil:
+		paths = req.keeperRead.AppendPaths(paths)
+	case req.operation.paths == inSteps:
+		d := jute.AliasDecoder(req.body)
 		d.Limit(limit)
-		eachStep(&d, q.row.kind == kindRead, lookupKeeper, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
-	case path != nil && (q.row.paths == named || q.row.paths == lookedUp):
+		eachStep(&d, req.operation.kind == kindRead, lookupKeeper, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
+	case path != nil && (req.operation.paths == named || req.operation.paths == lookedUp):
 		paths = append(paths, unsafe.String(&path[0], len(path)))
 	}
 	return paths

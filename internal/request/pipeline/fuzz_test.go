@@ -174,10 +174,10 @@ func serve(p *pipeline.Pipeline, c *pipeline.Client, b []byte) (asked int) {
 		reader.Serve(c, append(binary.BigEndian.AppendUint32(nil, uint32(n)), b[2:2+n]...))
 		b = b[2+n:]
 		if asked++; asked%7 == 0 {
-			reader.Propose()
+			reader.SubmitWrites()
 		}
 	}
-	reader.Propose()
+	reader.SubmitWrites()
 	return asked
 }
 

@@ -34,18 +34,18 @@ import (
 //
 //	In dispatch, for a read:
 //	awaitQueuedReads   behind a write     that write, if too many reads are behind it
-//	reserveReply       a large reply      the memory for it
-//	streamBatch        Keeper's reads     its client to read the parts
+//	reserveResponse       a large reply      the memory for it
+//	streamKeeperRead        Keeper's reads     its client to read the parts
 
 // wait calls block, and makes sure that nothing else waits meanwhile. It is the Reader's only
 // way to wait: any other could hold the tree's lock, or the connections of a round.
-func (r *Reader) wait(c *Client, block func()) {
-	r.Propose()
-	r.viewer.close()
-	r.viewer.report(&r.p.shared)
-	r.worker.Yield()
+func (rd *Reader) wait(c *Client, block func()) {
+	rd.SubmitWrites()
+	rd.viewer.close()
+	rd.viewer.report(&rd.p.shared)
+	rd.worker.Yield()
 	c.link.Flush()
-	common := &r.p.admission.input.common
+	common := &rd.p.admission.input.common
 	common.Add(waiterCost)
 	block()
 	common.Add(-waiterCost)
@@ -54,56 +54,56 @@ func (r *Reader) wait(c *Client, block func()) {
 // ReserveFrame is called for a frame of n bytes while InputIsTight, once FreeInput or more of it are kept, which are
 // start. For a frame above Options.MaxRequest it is always called, and at once. It waits for the memory, and reports
 // whether the client may send the frame. The next call of Serve must begin with that frame.
-func (r *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func() bool) bool {
+func (rd *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func() bool) bool {
 	claim := c.claimFrame(start, n)
 	if claim == nil {
 		return false
 	}
 	if c.out.Crowded() { // or it would wait in Serve, with the memory
-		r.awaitReading(c)
+		rd.awaitReading(c)
 	}
 	c.admission.input.frame.Store(claim)
 	w := frameClaim{claim, senderWaits}
-	wait := w.Pass(r.p.now())
+	wait := w.Pass(rd.p.now())
 	if wait == 0 {
 		return true
 	}
-	r.p.counts.MemoryWaits.Add(1)
-	return r.hold(c, w)
+	rd.p.counts.MemoryWaits.Add(1)
+	return rd.throttle(c, w)
 }
 
 // awaitReading waits until the client's reply queue is no longer crowded.
-func (r *Reader) awaitReading(c *Client) { r.wait(c, c.out.WaitRoom) }
+func (rd *Reader) awaitReading(c *Client) { rd.wait(c, c.out.WaitRoom) }
 
 // admit reports whether a request is to be dispatched.
-func (r *Reader) admit(c *Client, q *call) bool {
-	authenticates := q.row.kind == kindAuth || q.row.kind == kindSASL
-	if r.p.opt.Keeper && !authenticates {
-		c.extend(q)
+func (rd *Reader) admit(c *Client, req *request) bool {
+	authenticates := req.operation.kind == kindAuth || req.operation.kind == kindSASL
+	if rd.p.opt.Keeper && !authenticates {
+		c.selectKeeperOp(req)
 	}
-	if c.reader.keeperForm && !r.checkSize(c, q) {
+	if c.reader.keeperForm && !rd.checkSize(c, req) {
 		return false
 	}
 	if authenticates {
-		r.authenticate(c, q)
+		rd.authenticate(c, req)
 		return false
 	}
-	if r.p.opt.EnforceAuth != 0 && !r.checkIdentity(c, q) {
+	if rd.p.opt.EnforceAuth != 0 && !rd.checkIdentity(c, req) {
 		return false
 	}
 	match := c.admission.rules.Match()
-	if match != nil && !r.passRules(c, q, match) {
+	if match != nil && !rd.passRules(c, req, match) {
 		return false
 	}
-	return r.checkSession(c, q) && r.passLimits(c, q)
+	return rd.checkSession(c, req) && rd.passLimits(c, req)
 }
 
 // authenticate serves an auth or a sasl packet.
-func (r *Reader) authenticate(c *Client, q *call) {
-	r.viewer.close()
+func (rd *Reader) authenticate(c *Client, req *request) {
+	rd.viewer.close()
 	delay := c.authDelay()
 	if delay > 0 {
-		r.wait(c, func() { c.sleep(delay) })
+		rd.wait(c, func() { c.sleep(delay) })
 	}
 	if c.reader.gone {
 		return
@@ -111,58 +111,58 @@ func (r *Reader) authenticate(c *Client, q *call) {
 	var ok bool
 	var why string
 	switch {
-	case q.row.kind == kindSASL: // Kerberos may read its keytab
-		r.wait(c, func() { ok, why = c.sasl(q) })
-	case r.p.opt.ACL.MayBlock():
-		r.wait(c, func() { ok, why = c.auth(q) })
+	case req.operation.kind == kindSASL: // Kerberos may read its keytab
+		rd.wait(c, func() { ok, why = c.sasl(req) })
+	case rd.p.opt.ACL.MayBlock():
+		rd.wait(c, func() { ok, why = c.auth(req) })
 	default:
-		ok, why = c.auth(q)
+		ok, why = c.auth(req)
 	}
 	if !ok {
-		r.disconnect(c, why)
+		rd.disconnect(c, why)
 		return
 	}
-	r.p.admission.rules.Identify(&c.admission.rules, c.IDs())
+	rd.p.admission.rules.Identify(&c.admission.rules, c.IDs())
 }
 
-func (r *Reader) checkIdentity(c *Client, q *call) bool {
-	if r.p.opt.ACL.Enforced(q.ids) {
+func (rd *Reader) checkIdentity(c *Client, req *request) bool {
+	if rd.p.opt.ACL.Enforced(req.ids) {
 		return true
 	}
 	c.RecordRefusal(usage.FailedLogin, "no credentials for a required scheme")
-	c.send(q, 0, r.p.opt.EnforceAuth, nil, r.p.now())
-	r.disconnect(c, "did not authenticate with a required scheme")
+	c.send(req, 0, rd.p.opt.EnforceAuth, nil, rd.p.now())
+	rd.disconnect(c, "did not authenticate with a required scheme")
 	return false
 }
 
-func (r *Reader) passRules(c *Client, q *call, m *limiter.Match) bool {
-	if q.op == proto.OpCloseSession || c.revoked.Load() {
+func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
+	if req.op == proto.OpCloseSession || c.revoked.Load() {
 		return true
 	}
 	if m.Refusal.Refuses() { // only now, since an authentication may have shown the super user
-		r.Propose()
+		rd.SubmitWrites()
 		c.evict(m.Refusal)
-		r.disconnect(c, "")
+		rd.disconnect(c, "")
 		return false
 	}
-	if q.row.slow(q.body) {
-		r.yield()
+	if req.operation.slow(req.body) {
+		rd.yield()
 	}
-	if q.row == keeperMultiRead {
-		q.decodeMembers(r.p.opt.MaxRecord) // for its paths; dispatch reports an error
+	if req.operation == keeperMultiRead {
+		req.decodeMembers(rd.p.opt.MaxRecord) // for its paths; dispatch reports an error
 	}
-	q.ticket = q.newTicket(m, r.p.opt.MaxRecord)
-	if q.ticket == nil {
+	req.ticket = req.newTicket(m, rd.p.opt.MaxRecord)
+	if req.ticket == nil {
 		return true
 	}
-	q.ticket.WaitedBehind(c.waitedBehind(q))
-	if !r.hold(c, q.ticket) {
+	req.ticket.WaitedBehind(c.waitedBehind(req))
+	if !rd.throttle(c, req.ticket) {
 		return false
 	}
-	if q.ticket.Waited() > 0 {
+	if req.ticket.Waited() > 0 {
 		// The request counts as received only now. The wait is not the server's latency, and a
 		// check of the lease at the earlier time could answer for a session that has expired.
-		q.received = r.p.now()
+		req.received = rd.p.now()
 	}
 	return true
 }
@@ -175,11 +175,11 @@ type waiter interface {
 	Cancel()
 }
 
-// hold waits until w passes. held.go says what happens to the client meanwhile.
-func (r *Reader) hold(c *Client, w waiter) bool {
-	p, h := r.p, &c.reader.held
+// throttle waits until w passes. held.go says what happens to the client meanwhile.
+func (rd *Reader) throttle(c *Client, w waiter) bool {
+	p, ka := rd.p, &c.reader.keepalive
 	for {
-		if t, ok := w.(*limiter.Ticket); ok && h.closing {
+		if t, ok := w.(*limiter.Ticket); ok && ka.closing {
 			t.Close()
 		}
 		began := p.now()
@@ -187,108 +187,108 @@ func (r *Reader) hold(c *Client, w waiter) bool {
 		if wait == 0 {
 			return true
 		}
-		r.wait(c, func() {
+		rd.wait(c, func() {
 			if c.revoked.Load() || p.stopped.Load() {
 				return
 			}
-			stop := p.opt.Scheduler.AfterFunc(min(wait, c.lookPeriod(w)-h.sinceLook), w.Wake)
+			stop := p.opt.Scheduler.AfterFunc(min(wait, c.pollPeriod(w)-ka.sincePoll), w.Wake)
 			defer stop()
 			<-w.Woken()
 		})
-		h.behind = true
-		h.sinceLook += p.now() - began
-		if !r.keepHeld(c, w) {
+		ka.backlogged = true
+		ka.sincePoll += p.now() - began
+		if !rd.tendThrottled(c, w) {
 			w.Cancel()
 			return false
 		}
 	}
 }
 
-func (r *Reader) checkSession(c *Client, q *call) bool {
+func (rd *Reader) checkSession(c *Client, req *request) bool {
 	if !c.admission.admitted.Load() { // a store costs more than a load
 		c.admission.admitted.Store(true)
 	}
-	if c.revoked.Load() || (q.row.kind == kindPing && c.session.Closing()) {
-		r.disconnect(c, "")
+	if c.revoked.Load() || (req.operation.kind == kindPing && c.session.Closing()) {
+		rd.disconnect(c, "")
 		return false
 	}
-	if c.reader.held.behind {
+	if c.reader.keepalive.backlogged {
 		justHeard := c.touchIfHeard()
-		c.reader.held.behind = !justHeard
+		c.reader.keepalive.backlogged = !justHeard
 	} else {
-		c.touch(q.received)
+		c.touch(req.received)
 	}
-	if c.lapsed(c.session, q.received) {
-		r.disconnect(c, whyLapsed)
+	if c.leaseExpired(c.session, req.received) {
+		rd.disconnect(c, whyLeaseExpired)
 		return false
 	}
 	return true
 }
 
 // passLimits applies the Limits. It may set the request's refusal.
-func (r *Reader) passLimits(c *Client, q *call) bool {
-	p := r.p
-	l := &p.admission.terms.Load().Limits
-	if q.row.slow(q.body) {
-		r.yield()
+func (rd *Reader) passLimits(c *Client, req *request) bool {
+	p := rd.p
+	l := &p.admission.limits.Load().Limits
+	if req.operation.slow(req.body) {
+		rd.yield()
 	}
-	if q.xid > 0 && c.queue.length.Load() > 0 && p.admission.outstanding.reached(l.OutstandingMax) {
-		r.awaitFewer(c, l.OutstandingMax)
+	if req.xid > 0 && c.queue.length.Load() > 0 && p.admission.outstanding.reached(l.OutstandingMax) {
+		rd.awaitFewer(c, l.OutstandingMax)
 	}
-	if l.ThrottleMax > 0 && !r.passThrottle(c, q, l) {
+	if l.ThrottleMax > 0 && !rd.passThrottle(c, req, l) {
 		return false
 	}
-	if !p.admission.largeFits(l, q) {
+	if !p.admission.largeFits(l, req) {
 		p.counts.LargeRejected.Add(1)
 		const why = "large request of %d bytes while others are in flight (largeRequestMaxBytes)"
-		r.disconnect(c, fmt.Sprintf(why, l.largeSize(q)))
+		rd.disconnect(c, fmt.Sprintf(why, l.largeSize(req)))
 		return false
 	}
-	if l.mayThrottle(q) && p.now()-q.received > l.ThrottledOpWait {
+	if l.mayThrottle(req) && p.now()-req.received > l.ThrottledOpWait {
 		p.counts.Throttled.Add(1)
-		q.refusal = proto.ErrThrottled
+		req.refusal = proto.ErrThrottled
 	}
 	return true
 }
 
-func (r *Reader) passThrottle(c *Client, q *call, l *Limits) bool {
-	p := r.p
-	r.Propose() // so that the gathered writes count
+func (rd *Reader) passThrottle(c *Client, req *request, l *Limits) bool {
+	p := rd.p
+	rd.SubmitWrites() // so that the gathered writes count
 	if !p.admission.outstanding.reached(l.ThrottleMax) {
 		return true
 	}
 	meters := &p.opt.Meters.Clients
 	meters.ThrottleWaits.Add(1)
-	r.awaitFewer(c, l.ThrottleMax)
-	waited := p.now() - q.received
+	rd.awaitFewer(c, l.ThrottleMax)
+	waited := p.now() - req.received
 	meters.ThrottleTime.Took(waited)
 	late := l.ThrottleLate && waited.Milliseconds() > int64(c.timeoutMs)
 	stale := l.ThrottleStale && !c.link.Alive()
 	if late || stale {
 		meters.StaleRequests.Add(1)
-		r.disconnect(c, "dropped a stale request that was throttled for too long")
+		rd.disconnect(c, "dropped a stale request that was throttled for too long")
 		return false
 	}
 	return true
 }
 
 // awaitFewer waits until fewer than limit requests are in flight.
-func (r *Reader) awaitFewer(c *Client, limit int) {
-	r.wait(c, func() {
+func (rd *Reader) awaitFewer(c *Client, limit int) {
+	rd.wait(c, func() {
 		c.admission.blocked.Store(true)
-		r.p.admission.outstanding.waitBelow(limit, func() bool { return r.p.stopped.Load() || c.revoked.Load() })
+		rd.p.admission.outstanding.waitBelow(limit, func() bool { return rd.p.stopped.Load() || c.revoked.Load() })
 		c.admission.blocked.Store(false)
 	})
 }
 
-func (r *Reader) awaitTurnToWrite(c *Client, w *request) {
-	most := r.p.admission.terms.Load().WritingMax
-	afterLarge := c.reader.wroteMuch
-	c.reader.wroteMuch = most > 0 && w.size() > most
-	if afterLarge && (c.reader.wroteMuch || c.queue.length.Load() > 0) {
-		r.letOthersPass(c)
+func (rd *Reader) awaitTurnToWrite(c *Client, r *queuedRequest) {
+	limit := rd.p.admission.limits.Load().WritingMax
+	afterLarge := c.reader.wroteLarge
+	c.reader.wroteLarge = limit > 0 && r.size() > limit
+	if afterLarge && (c.reader.wroteLarge || c.queue.length.Load() > 0) {
+		rd.letOthersPass(c)
 	} else {
-		r.awaitQueueRoom(c)
+		rd.awaitQueueRoom(c)
 	}
 }
 
@@ -299,12 +299,12 @@ const longestGap = 50 * time.Millisecond
 // flight are applied, since nothing can be while a large one is prepared. If other clients have written
 // lately, it then leaves them as much time as it has waited for its queue. Otherwise a client that
 // sends one write after the other would get only one for each large one.
-func (r *Reader) letOthersPass(c *Client) {
-	p := r.p
+func (rd *Reader) letOthersPass(c *Client) {
+	p := rd.p
 	began := p.now()
-	r.awaitQueueRoom(c)
+	rd.awaitQueueRoom(c)
 	gap := min(p.now()-began, longestGap)
-	r.wait(c, func() {
+	rd.wait(c, func() {
 		c.admission.blocked.Store(true)
 		p.admission.outstanding.waitTurn(p.stopped.Load)
 		c.admission.blocked.Store(false)
@@ -316,33 +316,35 @@ func (r *Reader) letOthersPass(c *Client) {
 }
 
 // awaitQueueRoom waits until the client's queue has room for a write or a sync.
-func (r *Reader) awaitQueueRoom(c *Client) {
-	most := int64(r.p.admission.terms.Load().WritingMax)
-	if c.queue.full(most) {
-		r.wait(c, func() { c.waitWhile(func() bool { return c.queue.full(most) }) })
+func (rd *Reader) awaitQueueRoom(c *Client) {
+	limit := int64(rd.p.admission.limits.Load().WritingMax)
+	if c.queue.full(limit) {
+		rd.wait(c, func() { c.waitWhile(func() bool { return c.queue.full(limit) }) })
 	}
 }
 
 // awaitQueuedReads waits until the client's queue has at most so many reads.
-func (r *Reader) awaitQueuedReads(c *Client, most int) {
-	r.wait(c, func() { c.waitWhile(func() bool { return int(c.queue.reads.Load()) > most }) })
+func (rd *Reader) awaitQueuedReads(c *Client, limit int) {
+	rd.wait(c, func() { c.waitWhile(func() bool { return int(c.queue.reads.Load()) > limit }) })
 }
 
-// reserveReply reserves the memory that a reply needs.
-func (r *Reader) reserveReply(c *Client, rest *leftover) bool {
-	r.viewer.close()
-	if r.p.budget.TryReserve(rest.needs) {
-		*rest = leftover{reserved: rest.needs}
+// reserveResponse reserves the memory that a reply needs.
+func (rd *Reader) reserveResponse(c *Client, work *deferredWork) bool {
+	rd.viewer.close()
+	if rd.p.budget.TryReserve(work.needs) {
+		*work = deferredWork{reserved: work.needs}
 		return true
 	}
-	r.wait(c, func() { rest.reserve(c) })
-	c.reader.held.behind = true
-	if rest.reserved == 0 {
-		r.disconnect(c, "")
+	rd.wait(c, func() { work.reserve(c) })
+	c.reader.keepalive.backlogged = true
+	if work.reserved == 0 {
+		rd.disconnect(c, "")
 		return false
 	}
 	return true
 }
 
-// streamBatch sends the reply to one of Keeper's reads that has begun.
-func (r *Reader) streamBatch(c *Client, q *call) { r.wait(c, func() { q.batch.stream(q) }) }
+// streamKeeperRead sends the reply to one of Keeper's reads that has begun.
+func (rd *Reader) streamKeeperRead(c *Client, req *request) {
+	rd.wait(c, func() { req.keeperRead.stream(req) })
+}

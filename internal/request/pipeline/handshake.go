@@ -38,23 +38,23 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 		c.sendExpired() // its protocol version lets ClickHouse name the setting too
 		return false, why
 	}
-	if err := jute.Unmarshal(frame, &c.hello); err != nil {
+	if err := jute.Unmarshal(frame, &c.connectRequest); err != nil {
 		return false, "connect request cannot be read: " + err.Error()
 	}
 	p.measureHandshake(c, frame)
-	if why := p.screen(c); why != "" { // before the throttle, whose tokens other clients need
+	if why := p.checkConnectionRules(c); why != "" { // before the throttle, whose tokens other clients need
 		return false, why
 	}
-	terms := p.admission.terms.Load()
-	if b := terms.bucket; b != nil && !b.take(c.hello.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
+	limits := p.admission.limits.Load()
+	if b := limits.bucket; b != nil && !b.take(c.connectRequest.SessionID != 0, p.opt.Scheduler.Now(), rand.Float64()) {
 		p.counts.Throttled.Add(1)
 		return false, "connection throttled"
 	}
-	c.timeoutMs = terms.negotiate(c.hello.TimeOut)
+	c.timeoutMs = limits.negotiate(c.connectRequest.TimeOut)
 	p.mu.Lock()
-	if c.timeoutMs < c.hello.TimeOut && p.now() >= p.nextTimeoutWarning {
+	if c.timeoutMs < c.connectRequest.TimeOut && p.now() >= p.nextTimeoutWarning {
 		p.nextTimeoutWarning = p.now() + 10*time.Minute // such clients work, and keep connecting
-		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer, "requestedMs", c.hello.TimeOut, "grantedMs", c.timeoutMs)
+		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer, "requestedMs", c.connectRequest.TimeOut, "grantedMs", c.timeoutMs)
 	}
 	role := p.role()
 	ok, why = role.connect(c)
@@ -91,17 +91,17 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	if !c.link.Alive() {
 		return false, "" // its session may have another connection by now
 	}
-	if p.comparison.Shut() {
-		return false, whyDiffers
+	if p.digests.RefusesClients() {
+		return false, whyDigestMismatch
 	}
-	if c.hello.SessionID == 0 {
-		if why := p.memory.screenSession(c.PeerIP); why != "" {
+	if c.connectRequest.SessionID == 0 {
+		if why := p.memory.checkNewSession(c.PeerIP); why != "" {
 			return false, why
 		}
 	}
 	v := p.tree.View(c.number)
 	defer v.Close()
-	seen := proto.Zxid(c.hello.LastZxidSeen)
+	seen := proto.Zxid(c.connectRequest.LastZxidSeen)
 	if seen <= v.Zxid() {
 		return true, ""
 	}
@@ -123,11 +123,11 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 		return false, why
 	}
 	p.counts.Connections.Add(1)
-	switch id := c.hello.SessionID; {
+	switch id := c.connectRequest.SessionID; {
 	case id != 0:
 		// The password comes first. With Apache's server the id alone is enough to close
 		// the session's connection.
-		if !session.Verify(id, c.hello.Passwd) {
+		if !session.Verify(id, c.connectRequest.Passwd) {
 			return false, c.refuseWrongPassword()
 		}
 		if !resume(c) {
@@ -142,8 +142,8 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 		r := newSession(p.newSessionID(), c.timeoutMs, p.now())
 		r.client = c
 		p.admission.count(r)
-		p.flight.addOpening(r)
-		p.role().send([]*request{r})
+		p.proposals.addCreateSession(r)
+		p.role().send([]*queuedRequest{r})
 	}
 	return true, ""
 }
@@ -166,8 +166,8 @@ func (p *Pipeline) openLocal(c *Client) {
 // accept attaches a client to its session and answers its handshake. created describes
 // the transaction that created the session for this client, if one did.
 func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
-	if p.comparison.Shut() { // since canServe
-		c.refuse(whyDiffers)
+	if p.digests.RefusesClients() { // since canServe
+		c.refuse(whyDigestMismatch)
 		return
 	}
 	old, _ := s.Owner().(*Client)
@@ -179,16 +179,16 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	if old != nil {
 		old.revoke()
 	}
-	c.session, c.hello.Passwd = s, nil
-	c.greeted = p.now()
-	if c.hello.SessionID != s.ID() {
+	c.session, c.connectRequest.Passwd = s, nil
+	c.acceptedAt = p.now()
+	if c.connectRequest.SessionID != s.ID() {
 		c.countOp(proto.OpCreateSession)
 	}
 	s.Adrift.Store(false)
 	p.sessions.SetHost(s, c.PeerIP)
 	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)
 	passwd := session.Password(s.ID())
-	c.sendHello(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
+	c.sendConnectResponse(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
 	p.clients.add(c)
 	close(c.ready)
 	if c.detached.Load() { // Detach may have found no session
@@ -201,20 +201,22 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 }
 
 // sendExpired answers a handshake for a session that does not exist.
-func (c *Client) sendExpired() { c.sendHello(&proto.ConnectResponse{Passwd: make([]byte, 16)}, nil) }
+func (c *Client) sendExpired() {
+	c.sendConnectResponse(&proto.ConnectResponse{Passwd: make([]byte, 16)}, nil)
+}
 
 // refuseWrongPassword responds as if the session had expired, and returns the reason for the rate-limited log.
 func (c *Client) refuseWrongPassword() (why string) {
 	c.sendExpired()
-	return "sent a wrong password for session 0x" + strconv.FormatUint(uint64(c.hello.SessionID), 16)
+	return "sent a wrong password for session 0x" + strconv.FormatUint(uint64(c.connectRequest.SessionID), 16)
 }
 
-func (c *Client) sendHello(r *proto.ConnectResponse, h *reply.Header) {
-	r.OldClient, r.ReadOnly = c.hello.OldClient, c.readOnly
+func (c *Client) sendConnectResponse(r *proto.ConnectResponse, h *reply.Header) {
+	r.OldClient, r.ReadOnly = c.connectRequest.OldClient, c.readOnly
 	frame := jute.Append(make([]byte, 4, 48), r)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	if h != nil {
-		c.recordHello(h, len(frame))
+		c.recordHandshake(h, len(frame))
 	}
 	c.out.AddFrames(frame, h)
 }
@@ -227,13 +229,13 @@ func (c *Client) refuse(why string) {
 	close(c.ready)
 }
 
-// refuseOpening refuses the handshakes that wait for a new session and match. p.mu is held.
-func (p *Pipeline) refuseOpening(why string, match func(*request) bool) {
-	for _, r := range p.flight.openings(true, func(r *request) bool { return r.client != nil && match(r) }) {
+// refuseNewSessions refuses the handshakes that wait for a new session and match. p.mu is held.
+func (p *Pipeline) refuseNewSessions(why string, match func(*queuedRequest) bool) {
+	for _, r := range p.proposals.createSessions(true, func(r *queuedRequest) bool { return r.client != nil && match(r) }) {
 		r.client.refuse(why)
 		p.admission.uncount(r)
 	}
 }
 
-func anyRequest(*request) bool { return true }
-func wasSent(r *request) bool  { return r.sent }
+func anyRequest(*queuedRequest) bool { return true }
+func wasSent(r *queuedRequest) bool  { return r.sent }

@@ -148,7 +148,7 @@ func (c *client) serve(list ...request) {
 // send sends requests in one packet, and returns the last xid.
 func (c *client) send(list ...request) int32 {
 	c.serve(list...)
-	c.reader.Propose()
+	c.reader.SubmitWrites()
 	c.Flush()
 	return c.xid
 }

@@ -21,10 +21,10 @@ type server struct {
 	cutOff  bool // it receives no commits until it joins
 
 	relayed bool // it learns through an observer master
-	contact pipeline.Lease
+	contact pipeline.LeaderContact
 
 	fromLeader []func()
-	arrived    []pipeline.Asked // writes that reach the leader as one batch
+	arrived    []pipeline.ForwardedRequest // writes that reach the leader as one batch
 
 	// Guarded by e.mu.
 	unflushed []message
@@ -86,7 +86,7 @@ func (s *server) Forward(session int64, cxid int32, op proto.OpCode, body []byte
 			s.e.syncs = append(s.e.syncs, followerSync{s, s.e.proposed()})
 			return
 		}
-		s.arrived = append(s.arrived, pipeline.Asked{From: s.id, Session: session, Cxid: cxid, Op: op, Body: body, IDs: ids})
+		s.arrived = append(s.arrived, pipeline.ForwardedRequest{From: s.id, Session: session, Cxid: cxid, Op: op, Body: body, IDs: ids})
 	})
 }
 
@@ -114,7 +114,7 @@ func (s *server) submitArrived() {
 	if len(s.arrived) == 0 {
 		return
 	}
-	s.e.leader.p.Remote(s.arrived)
+	s.e.leader.p.ProposeForwarded(s.arrived)
 	for _, q := range s.arrived {
 		clear(q.Body) // the leader must have made a copy
 	}
@@ -168,7 +168,7 @@ func (s *server) join() {
 }
 
 // hear changes the server's contact. From then on its clients have leases.
-func (s *server) hear(change func(k *pipeline.Lease, now time.Duration)) {
+func (s *server) hear(change func(k *pipeline.LeaderContact, now time.Duration)) {
 	if s.contact.Leads = 0; s.e.leader == s {
 		s.contact.Leads = int64(s.e.epoch.Epoch())
 	}

@@ -140,7 +140,7 @@ func (e *ensemble) confirmQuorum() {
 	}
 	e.mu.Unlock()
 	for _, b := range passed {
-		e.leader.p.Passed(b.token)
+		e.leader.p.BarrierPassed(b.token)
 	}
 }
 

@@ -27,7 +27,7 @@ func (p *Pipeline) Expire(id int64) bool {
 		return false
 	}
 	p.expired(s)
-	l.submitOwn(proto.OpCloseSession, id, "")
+	l.proposeOwn(proto.OpCloseSession, id, "")
 	return true
 }
 

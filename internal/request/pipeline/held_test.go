@@ -70,7 +70,7 @@ func FuzzCensus(f *testing.F) {
 	ping, end := frameOf(proto.XidPing, proto.OpPing, noFields), frameOf(2, proto.OpCloseSession, noFields)
 	disguised := set("/a", string(withLengths(ping, end)), -1)
 	stream := withLengths(ping, frameOf(1, disguised.op, disguised.rec), ping)
-	var got census
+	var got frameCounter
 	got.count(stream)
 	if got.frames != 3 || got.pings != 2 || got.closes {
 		f.Errorf("the census is %+v", got)
@@ -79,7 +79,7 @@ func FuzzCensus(f *testing.F) {
 		f.Add(slices.Concat(stream, withLengths(end), []byte("\xff\xff\xff\xff12345678")), step)
 	}
 	f.Fuzz(func(t *testing.T, stream []byte, step uint8) {
-		var whole, pieces census
+		var whole, pieces frameCounter
 		whole.count(stream)
 		for piece := range slices.Chunk(stream, 1+int(step)) {
 			pieces.count(piece)

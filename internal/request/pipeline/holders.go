@@ -9,30 +9,30 @@ import (
 
 // This file ranks who holds the memory for data: by growth during a shortage, and then by size.
 
-// Held is the memory of a holder, in bytes.
-type Held struct {
+// MemoryUse is the memory of a holder, in bytes.
+type MemoryUse struct {
 	Bytes int64
 	Grown int64 // since the shortage began; 0 if it has shrunk, or if memory is not short
 }
 
-func (a Held) rank(b Held) int {
+func (a MemoryUse) rank(b MemoryUse) int {
 	return cmp.Or(cmp.Compare(b.Grown, a.Grown), cmp.Compare(b.Bytes, a.Bytes))
 }
 
-// held returns the Held of a client's watches or a host's sessions, whose counts of growth never rest.
-func (m *Memory) held(bytes, grown int64) Held {
+// useOf returns the Held of a client's watches or a host's sessions, whose counts of growth never rest.
+func (m *Memory) useOf(bytes, grown int64) MemoryUse {
 	shortage := m.Growth().Shortage()
 	if shortage == 0 || shortage != m.marked.Load() {
-		return Held{Bytes: bytes}
+		return MemoryUse{Bytes: bytes}
 	}
-	return Held{bytes, max(0, grown)}
+	return MemoryUse{bytes, max(0, grown)}
 }
 
 // A TopZnode is a subtree directly under the root. The top znodes themselves count together, as "/".
 type TopZnode struct {
 	Path    string
 	GrownAt string // the subtree that has nearly all of the growth, or ""
-	Held
+	MemoryUse
 }
 
 // TopZnodes returns the first n top znodes, or none while the tree is being replaced.
@@ -45,31 +45,31 @@ func (m *Memory) TopZnodes(n int) (list []TopZnode) {
 	listed := map[string]bool{}
 	for _, g := range m.Growth().Growers(n) {
 		listed[g.Name] = true
-		list = append(list, TopZnode{"/" + g.Name, g.Path, Held{max(v.HeldBy(g.Name), g.Grown), g.Grown}})
+		list = append(list, TopZnode{"/" + g.Name, g.Path, MemoryUse{max(v.HeldBy(g.Name), g.Grown), g.Grown}})
 	}
 	for _, h := range v.Largest(n) {
 		if !listed[h.Name] {
-			list = append(list, TopZnode{Path: "/" + h.Name, Held: Held{Bytes: h.Bytes}})
+			list = append(list, TopZnode{Path: "/" + h.Name, MemoryUse: MemoryUse{Bytes: h.Bytes}})
 		}
 	}
-	slices.SortStableFunc(list, func(a, b TopZnode) int { return a.rank(b.Held) })
+	slices.SortStableFunc(list, func(a, b TopZnode) int { return a.rank(b.MemoryUse) })
 	return list[:min(n, len(list))]
 }
 
 // A Watcher is a client and the memory of its watches.
 type Watcher struct {
 	Client *Client
-	Held
+	MemoryUse
 }
 
 // Watchers returns the clients that have watches.
 func (m *Memory) Watchers() (list []Watcher) {
 	for _, c := range m.srv.clients.all() {
 		if h := c.watches.Holding(); h.Bytes > 0 {
-			list = append(list, Watcher{c, m.held(h.Bytes, h.Grown)})
+			list = append(list, Watcher{c, m.useOf(h.Bytes, h.Grown)})
 		}
 	}
-	slices.SortStableFunc(list, func(a, b Watcher) int { return a.rank(b.Held) })
+	slices.SortStableFunc(list, func(a, b Watcher) int { return a.rank(b.MemoryUse) })
 	return list
 }
 
@@ -77,7 +77,7 @@ func (m *Memory) Watchers() (list []Watcher) {
 type Host struct {
 	Addr     string
 	Sessions int
-	Held
+	MemoryUse
 }
 
 // Hosts returns the first n hosts.
@@ -85,8 +85,8 @@ func (m *Memory) Hosts(n int) (list []Host) {
 	use := m.Use()
 	for _, host := range m.srv.sessions.Hosts() {
 		h := holdingOf(host, use)
-		list = append(list, Host{host.Addr, host.Sessions, m.held(h.Bytes, h.Grown)})
+		list = append(list, Host{host.Addr, host.Sessions, m.useOf(h.Bytes, h.Grown)})
 	}
-	slices.SortFunc(list, func(a, b Host) int { return cmp.Or(a.rank(b.Held), cmp.Compare(a.Addr, b.Addr)) })
+	slices.SortFunc(list, func(a, b Host) int { return cmp.Or(a.rank(b.MemoryUse), cmp.Compare(a.Addr, b.Addr)) })
 	return list[:min(n, len(list))]
 }

@@ -45,7 +45,7 @@ const (
 	// steps stay short for as long as many readers wait.
 	waiterCost = 26 << 10
 
-	mostAhead = 8 << 20 // bytes for one client; each look goes through all of them
+	maxReadAhead = 8 << 20 // bytes for one client; each look goes through all of them
 
 )
 
@@ -84,7 +84,7 @@ func (c *Client) KeepsPartial(n int) {
 
 // commonCost returns the bytes that a write in flight takes of the common share. The number of writes in flight
 // bounds the memory of short ones.
-func (r *request) commonCost() int64 {
+func (r *queuedRequest) commonCost() int64 {
 	if r.claim != nil || len(r.body) < FreeInput {
 		return 0
 	}
@@ -102,13 +102,13 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 		return input.batches.Claim(int64(n), batchShares*int64(srv.opt.MaxBatch))
 	}
 	op := opOf(start)
-	q := call{op: op, row: lookupKeeper(op), body: start[headerLen:]}
+	req := request{op: op, operation: lookupKeeper(op), body: start[headerLen:]}
 	cost, share := frameCost*int64(n), input.share.Load()
-	ofRule, parts := q.newTicket(c.admission.rules.Match(), srv.opt.MaxRecord).Budget()
+	ofRule, parts := req.newTicket(c.admission.rules.Match(), srv.opt.MaxRecord).Budget()
 	switch {
 	case ofRule != nil:
 		return ofRule.Claim(cost, share/int64(parts))
-	case n <= shortFrame || q.onlyDeletes(srv.opt.MaxRecord):
+	case n <= shortFrame || req.onlyDeletes(srv.opt.MaxRecord):
 		return input.short.Claim(cost, share)
 	}
 	return input.long.Claim(cost, share)
@@ -169,7 +169,7 @@ func (c *Client) KeepsAhead(n int) (room int) {
 	mine := int64(n)
 	all := input.ahead.Add(mine - c.admission.input.ahead.Swap(mine))
 	share := input.share.Load()
-	ofShare := min(share-all, share/2-mine, mostAhead-mine)
+	ofShare := min(share-all, share/2-mine, maxReadAhead-mine)
 	return int(max(ofShare, FreeInput-mine, 0))
 }
 

@@ -25,14 +25,14 @@ var offeredFeatures = proto.FeatureMultiRead | proto.FeatureMultiWatches | proto
 
 func init() {
 	like := func(op proto.OpCode) *operation {
-		row := *operations[op]
-		return &row
+		entry := *operations[op]
+		return &entry
 	}
 	discovery, keeperMulti, keeperMultiRead = like(proto.OpGetData), like(proto.OpMulti), like(proto.OpMultiRead)
 	discovery.query, keeperMultiRead.query = discover, nil
 	keeperMulti.decode = func(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookupKeeper) }
-	for _, row := range operations {
-		offeredFeatures |= row.feature
+	for _, entry := range operations {
+		offeredFeatures |= entry.feature
 	}
 }
 
@@ -42,13 +42,13 @@ func init() {
 func (p *Pipeline) OfferKeeper(on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.offered.Store(on && p.opt.Keeper)
+	p.keeperOffered.Store(on && p.opt.Keeper)
 	if on {
 		return
 	}
 	closed := 0
 	for _, c := range p.clients.all() {
-		if c.relies.Load() {
+		if c.usesKeeperOps.Load() {
 			c.drop("")
 			closed++
 		}
@@ -60,43 +60,43 @@ func (p *Pipeline) OfferKeeper(on bool) {
 }
 
 // OffersKeeper reports whether clients get Keeper's operations now.
-func (p *Pipeline) OffersKeeper() bool { return p.offered.Load() }
+func (p *Pipeline) OffersKeeper() bool { return p.keeperOffered.Load() }
 
-// rely reports whether the client may use Keeper's operations. If so, OfferKeeper knows that it does.
-func (c *Client) rely() bool {
-	if !c.srv.offered.Load() {
+// useKeeperOps reports whether the client may use Keeper's operations. If so, OfferKeeper knows that it does.
+func (c *Client) useKeeperOps() bool {
+	if !c.srv.keeperOffered.Load() {
 		return false
 	}
-	c.relies.Store(true)
-	return c.srv.offered.Load() // again, or the offer could end unnoticed between the two
+	c.usesKeeperOps.Store(true)
+	return c.srv.keeperOffered.Load() // again, or the offer could end unnoticed between the two
 }
 
-// extend gives a call Keeper's row, if that is the one for it.
-func (c *Client) extend(q *call) {
-	first := !c.reader.spoke
-	c.reader.spoke = c.reader.spoke || q.row.kind != kindPing
-	switch q.op {
+// selectKeeperOp gives a call Keeper's row, if that is the one for it.
+func (c *Client) selectKeeperOp(req *request) {
+	first := !c.reader.sentRequest
+	c.reader.sentRequest = c.reader.sentRequest || req.operation.kind != kindPing
+	switch req.op {
 	case proto.OpGetData:
-		switch path := firstPath(q.body); string(path) {
+		switch path := firstPath(req.body); string(path) {
 		case proto.FeaturesPath, proto.APIVersionPath, proto.MaxRequestSizePath:
-			q.row = discovery
-			if !c.rely() {
-				q.refusal = proto.ErrNoNode // whatever a client has stored there
+			req.operation = discovery
+			if !c.useKeeperOps() {
+				req.refusal = proto.ErrNoNode // whatever a client has stored there
 			} else if first && string(path) != proto.MaxRequestSizePath {
 				c.reader.keeperForm = true
 			}
 		}
 	case proto.OpMultiRead:
 		if c.reader.keeperForm {
-			q.row = keeperMultiRead
+			req.operation = keeperMultiRead
 		}
 	case proto.OpMulti:
-		if c.srv.offered.Load() { // gather calls rely if a step needs it
-			q.row = keeperMulti
+		if c.srv.keeperOffered.Load() { // gather calls rely if a step needs it
+			req.operation = keeperMulti
 		}
 	default:
-		if q.row == unknown && lookupKeeper(q.op) != unknown && c.rely() {
-			q.row = lookupKeeper(q.op)
+		if req.operation == unknown && lookupKeeper(req.op) != unknown && c.useKeeperOps() {
+			req.operation = lookupKeeper(req.op)
 		}
 	}
 }
@@ -137,16 +137,16 @@ func unsupportedHandshake(frame []byte) (why string) {
 	return ""
 }
 
-// An effect is the outcome of one of Keeper's writes, which is logged as a multi of what it has
+// An keeperApplier is the outcome of one of Keeper's writes, which is logged as a multi of what it has
 // changed. It is true if the reply has the request's path.
-type effect bool
+type keeperApplier bool
 
 const (
-	noReply   effect = false
-	pathReply effect = true
+	noReply   keeperApplier = false
+	pathReply keeperApplier = true
 )
 
-func (effect) is(s *prepare.Step, t *proto.Txn) bool {
+func (keeperApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	m, ok := t.Body.(*proto.MultiTxn)
 	if !ok {
 		return false
@@ -155,12 +155,12 @@ func (effect) is(s *prepare.Step, t *proto.Txn) bool {
 	return len(own) > 0 && len(rest) == 0
 }
 
-func (e effect) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
-	return e.apply(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
+func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+	return e.applyOps(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
 }
 
-// apply changes the tree by the operations that s has become, and appends its record.
-func (e effect) apply(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found, out []byte) []byte {
+// applyOps changes the tree by the operations that s has become, and appends its record.
+func (e keeperApplier) applyOps(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found, out []byte) []byte {
 	for _, op := range ops {
 		w.ApplyFound(t, op, found) // a step that becomes several has found nothing
 	}

@@ -155,7 +155,7 @@ func TestKeeperWritesAsLogged(t *testing.T) {
 		w.ask(proto.OpMulti, steps{mk("/a", 0), mk("/a/b", 0)})
 		xid := w.send(tc.ask.op, tc.ask.rec)
 		request := w.reader.writes[0]
-		if w.end(); !becomes(request, r.flight[0].Txn) || becomes(request, &r.txns[len(r.txns)-1]) {
+		if w.end(); !canBecome(request, r.flight[0].Txn) || canBecome(request, &r.txns[len(r.txns)-1]) {
 			t.Errorf("%v: a learner would not tell its transaction from another", tc.ask.op)
 		}
 		r.commitAll()
@@ -259,7 +259,7 @@ func TestRemoveRecursiveWeighs(t *testing.T) {
 	r := keeperRig(t)
 	w := r.connect()
 	for _, s := range []step{rmr("/a", math.MaxUint32), all(rmr("/a", 5000), rmr("/a", 5000))} {
-		if w.send(s.op, s.rec); w.reader.Gathered() || w.c.queue.writeBytes.Load() < 1<<20 {
+		if w.send(s.op, s.rec); w.reader.HasBatchedWrites() || w.c.queue.writeBytes.Load() < 1<<20 {
 			t.Errorf("%v counts as %d bytes", s.op, w.c.queue.writeBytes.Load())
 		}
 		if r.commitAll(); w.c.queue.writeBytes.Load() != 0 {

@@ -12,9 +12,9 @@ import (
 // leaderless is what the two roles without a leader share: writes stay in their queues.
 type leaderless struct{ p *Pipeline }
 
-func (l leaderless) screen(r *request) proto.Code { return l.p.unforwardable(r) }
-func (leaderless) send([]*request)                {}
-func (leaderless) flush()                         {}
+func (l leaderless) precheck(r *queuedRequest) proto.Code { return l.p.unforwardable(r) }
+func (leaderless) send([]*queuedRequest)                  {}
+func (leaderless) flush()                                 {}
 
 func (leaderless) detached(c *Client) {
 	c.session.Release(c)
@@ -36,7 +36,7 @@ const (
 
 // RefusesAll reports whether a connection was closed because the server serves no such client at present.
 func RefusesAll(why string) bool {
-	return why == whyNoLeader || why == whyReadOnly || why == whyDiffers || why == whyLeaderAlone
+	return why == whyNoLeader || why == whyReadOnly || why == whyDigestMismatch || why == whyLeaderAlone
 }
 
 func (e *electing) connect(c *Client) (ok bool, why string) {
@@ -66,12 +66,12 @@ func (e *electing) expire(int64) {
 func (*electing) end() {}
 
 // isolated also refuses handshakes, once the election takes longer than any client waits.
-func (e *electing) isolated(k Lease) {
-	e.p.dropUnreported()
-	if k.Away {
+func (e *electing) isolated(contact LeaderContact) {
+	e.p.dropUnconfirmed()
+	if contact.Away {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	if k.Away || e.p.now() >= k.Heard+patience(e.p.admission.terms.Load().minTimeout) {
+	if contact.Away || e.p.now() >= contact.Heard+clientReadTimeout(e.p.admission.limits.Load().minTimeout) {
 		e.overdue = true
 		e.refuseHandshakes(whyNoLeader)
 	}
@@ -83,7 +83,7 @@ func (e *electing) refuseHandshakes(why string) {
 		c.refuse(why)
 	}
 	e.handshakes = nil
-	e.p.refuseOpening(why, anyRequest)
+	e.p.refuseNewSessions(why, anyRequest)
 }
 
 // dropAll disconnects all clients that have a session. p.mu is held.
@@ -99,12 +99,12 @@ func (p *Pipeline) dropAll(why string) {
 type readOnly struct{ leaderless }
 
 func (r readOnly) connect(c *Client) (ok bool, why string) {
-	p, id := r.p, c.hello.SessionID
+	p, id := r.p, c.connectRequest.SessionID
 	s := p.sessions.Get(id)
 	switch ok, why := p.canServe(c); {
 	case !ok:
 		return false, why
-	case !c.hello.ReadOnly:
+	case !c.connectRequest.ReadOnly:
 		return false, whyReadOnly
 	case p.tree.Shows() > proto.Zxid(p.applied.Load()):
 		return false, "the server is read-only, and its last synchronisation is incomplete"
@@ -119,7 +119,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 	switch {
 	case id == 0:
 		p.openLocal(c)
-	case !session.Verify(id, c.hello.Passwd):
+	case !session.Verify(id, c.connectRequest.Passwd):
 		return false, c.refuseWrongPassword()
 	case s == nil || s.Ended():
 		c.sendExpired()
@@ -132,7 +132,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 
 func (r readOnly) expire(nowMs int64) { r.p.sessions.ExpireLocal(nowMs, r.p.expired) }
 
-func (readOnly) isolated(Lease) {}
+func (readOnly) isolated(LeaderContact) {}
 
 func (r readOnly) end() {
 	r.p.dropAll("the server is no longer read-only")

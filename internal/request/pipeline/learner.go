@@ -17,14 +17,14 @@ type learner struct {
 	syncs []func() // one for each forwarded sync, called at its answer; guarded by p.mu
 }
 
-func (l *learner) screen(r *request) proto.Code {
+func (l *learner) precheck(r *queuedRequest) proto.Code {
 	if code := l.p.forbidden(r); code != proto.OK {
 		return code
 	}
 	return l.p.unforwardable(r)
 }
 
-func (l *learner) send(batch []*request) {
+func (l *learner) send(batch []*queuedRequest) {
 	for _, r := range batch {
 		switch c := r.client; {
 		case r.op == proto.OpCreateSession:
@@ -38,10 +38,10 @@ func (l *learner) send(batch []*request) {
 			fallthrough
 		default:
 			c.queue.mu.Lock()
-			q := r.call // the applier may recycle r as soon as it counts as sent
+			req := r.request // the applier may recycle r as soon as it counts as sent
 			r.sent = true
 			c.queue.mu.Unlock()
-			l.up.Forward(c.session.ID(), q.xid, q.op, q.body, c.wire.encode(q.ids))
+			l.up.Forward(c.session.ID(), req.xid, req.op, req.body, c.wire.encode(req.ids))
 		}
 	}
 }
@@ -87,8 +87,8 @@ func (p *Pipeline) asLearner(f func(*learner)) {
 }
 
 func (l *learner) connect(c *Client) (ok bool, why string) {
-	if l.p.leases.cutOff(l.p.admission.terms.Load().minTimeout) {
-		l.p.supersedeResumes(c.hello.SessionID)
+	if l.p.leases.cutOff(l.p.admission.limits.Load().minTimeout) {
+		l.p.supersedeResumes(c.connectRequest.SessionID)
 		return false, "this server has no contact with its leader"
 	}
 	l.p.beginLease(c)
@@ -98,21 +98,21 @@ func (l *learner) connect(c *Client) (ok bool, why string) {
 // resume asks the leader whether the session is alive, which moves it here, and sends a
 // sync behind that question.
 func (l *learner) resume(c *Client) bool {
-	p, id := l.p, c.hello.SessionID
-	u := &resume{c: c}
+	p, id := l.p, c.connectRequest.SessionID
+	res := &resume{c: c}
 	if s := p.sessions.Get(id); s != nil {
 		if old, ok := s.Owner().(*Client); ok {
 			old.drop("")
 		}
-		u.valid = !s.Global() // the leader does not know a local session
+		res.valid = !s.Global() // the leader does not know a local session
 	}
-	p.beginResume(u)
-	if !u.valid {
+	p.beginResume(res)
+	if !res.valid {
 		l.up.Revalidate(id, c.timeoutMs)
 	}
 	l.syncs = append(l.syncs, func() {
-		u.synced = true
-		p.tryResume(u)
+		res.synced = true
+		p.tryResume(res)
 	})
 	l.up.Forward(id, 0, proto.OpSync, jute.Marshal(&proto.Path{}), nil)
 	return true
@@ -121,7 +121,7 @@ func (l *learner) resume(c *Client) bool {
 // Revalidated takes the leader's answer to Uplink.Revalidate.
 func (p *Pipeline) Revalidated(session int64, valid bool) {
 	p.asLearner(func(*learner) {
-		switch i := slices.IndexFunc(p.resumes, func(u *resume) bool { return u.c.hello.SessionID == session && !u.valid }); {
+		switch i := slices.IndexFunc(p.resumes, func(res *resume) bool { return res.c.connectRequest.SessionID == session && !res.valid }); {
 		case i < 0:
 		case valid:
 			p.resumes[i].valid = true
@@ -144,7 +144,7 @@ func (l *learner) detached(c *Client) {
 // its session goes on, and nothing else would close its connection here.
 func (l *learner) expire(nowMs int64) {
 	p := l.p
-	p.leases.keepUnread()
+	p.leases.touchUnread()
 	if p.opt.LocalSessions {
 		p.sessions.ExpireLocal(nowMs, p.expired)
 	}
@@ -160,6 +160,6 @@ func (l *learner) expire(nowMs int64) {
 	}
 }
 
-func (l *learner) isolated(Lease) { l.p.dropUnreported() }
+func (l *learner) isolated(LeaderContact) { l.p.dropUnconfirmed() }
 
 func (l *learner) end() {}

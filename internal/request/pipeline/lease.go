@@ -16,7 +16,7 @@ import (
 
 // clientLease is the lease of one client.
 type clientLease struct {
-	end     atomic.Int64 // a time, or ownLease; changed under Leases.mu or Pipeline.mu
+	end     atomic.Int64 // a time, or leaderLease; changed under Leases.mu or Pipeline.mu
 	touched atomic.Bool  // the client was active since the last Touches
 
 	// Guarded by Leases.mu.
@@ -31,15 +31,15 @@ func (l *clientLease) restart(end, now time.Duration) {
 	l.timer = leaseTimer{end: end, countedTo: now}
 }
 
-// ownLease is the lease of a leader's client. The leader itself decides its expiry.
-const ownLease = -1
+// leaderLease is the lease of a leader's client. The leader itself decides its expiry.
+const leaderLease = -1
 
-// term returns how long a lease lasts. It is shorter than the timeout, since clocks differ.
-func term(timeout time.Duration) time.Duration { return timeout - timeout/20 }
+// leaseDuration returns how long a lease lasts. It is shorter than the timeout, since clocks differ.
+func leaseDuration(timeout time.Duration) time.Duration { return timeout - timeout/20 }
 
-// patience returns two thirds of a session's timeout. Client libraries give up a silent
+// clientReadTimeout returns two thirds of a session's timeout. Client libraries give up a silent
 // server after that time, and use the rest to find another.
-func patience(timeout time.Duration) time.Duration { return timeout * 2 / 3 }
+func clientReadTimeout(timeout time.Duration) time.Duration { return timeout * 2 / 3 }
 
 func (c *Client) timeout() time.Duration { return time.Duration(c.timeoutMs) * time.Millisecond }
 
@@ -54,21 +54,23 @@ func (c *Client) leastTimeout(s *session.Session) time.Duration {
 
 // leaseEnd returns the end of the lease of a client with the session s.
 func (c *Client) leaseEnd(s *session.Session) time.Duration {
-	if end := c.lease.end.Load(); end != ownLease {
+	if end := c.lease.end.Load(); end != leaderLease {
 		return time.Duration(end)
 	}
-	return time.Duration(c.srv.leases.led.Load()) + term(c.leastTimeout(s))
+	return time.Duration(c.srv.leases.quorumHeard.Load()) + leaseDuration(c.leastTimeout(s))
 }
 
-// lapsed reports whether a leader may have expired the client's session s by now.
-func (c *Client) lapsed(s *session.Session, now time.Duration) bool {
+// leaseExpired reports whether a leader may have expired the client's session s by now.
+func (c *Client) leaseExpired(s *session.Session, now time.Duration) bool {
 	return c.srv.leases.enabled.Load() && now >= c.leaseEnd(s) && !s.Local()
 }
 
-const whyLapsed = "no leader has confirmed its session in time, so it may expire elsewhere"
+const whyLeaseExpired = "no leader has confirmed its session in time, so it may expire elsewhere"
 
 // beginLease is called when a handshake is sent to the leader.
-func (p *Pipeline) beginLease(c *Client) { p.leases.begin(c, p.sessions.Get(c.hello.SessionID)) }
+func (p *Pipeline) beginLease(c *Client) {
+	p.leases.begin(c, p.sessions.Get(c.connectRequest.SessionID))
+}
 
 // leaseTimer follows the timeout of a session as its leader counts it, so that a learner can keep a
 // client through a pause. The leader adds every pause to the timeout, but the respite only once
@@ -87,65 +89,65 @@ func (t *leaseTimer) advance(end, now time.Duration) {
 }
 
 // addPause counts the span for which a quorum has vouched.
-func (t *leaseTimer) addPause(k *Lease) {
-	if uncounted := k.Vouched - max(k.VouchedSince, t.countedTo); uncounted > 0 {
-		t.end += term(uncounted)
-		t.countedTo = k.Vouched
+func (t *leaseTimer) addPause(contact *LeaderContact) {
+	if uncounted := contact.Vouched - max(contact.VouchedSince, t.countedTo); uncounted > 0 {
+		t.end += leaseDuration(uncounted)
+		t.countedTo = contact.Vouched
 	}
 }
 
 // vouchedEnd returns the end of the lease that rests on a quorum's word. least is as from
 // Client.leastTimeout.
-func (t *leaseTimer) vouchedEnd(k *Lease, least time.Duration) time.Duration {
-	underThisLeader := t.end + term(k.Respite)
-	afterAnElection := k.Vouched + term(min(least, k.Respite)) // the next leader starts the timeout again
+func (t *leaseTimer) vouchedEnd(contact *LeaderContact, least time.Duration) time.Duration {
+	underThisLeader := t.end + leaseDuration(contact.Respite)
+	afterAnElection := contact.Vouched + leaseDuration(min(least, contact.Respite)) // the next leader starts the timeout again
 	return min(underThisLeader, afterAnElection)
 }
 
 // Now is the clock of Lease and Leases.Touches.
 func (p *Pipeline) Now() time.Duration { return p.now() }
 
-// eachHolder calls visit for the clients with a session, and for those that wait in their handshake.
-func (p *Pipeline) eachHolder(visit func(holder)) {
-	var waiting []holder
-	p.flight.openings(false, func(r *request) bool {
+// eachLeaseHolder calls visit for the clients with a session, and for those that wait in their handshake.
+func (p *Pipeline) eachLeaseHolder(visit func(leaseHolder)) {
+	var waiting []leaseHolder
+	p.proposals.createSessions(false, func(r *queuedRequest) bool {
 		if r.client != nil {
-			waiting = append(waiting, holder{client: r.client, id: r.write.Session})
+			waiting = append(waiting, leaseHolder{client: r.client, id: r.write.Session})
 		}
 		return false
 	})
 	p.resumesMu.Lock()
-	for _, u := range p.resumes {
-		waiting = append(waiting, holder{client: u.c, id: u.c.hello.SessionID})
+	for _, res := range p.resumes {
+		waiting = append(waiting, leaseHolder{client: res.c, id: res.c.connectRequest.SessionID})
 	}
 	p.resumesMu.Unlock()
 	for _, h := range waiting {
 		h.session = p.sessions.Get(h.id)
 		visit(h)
 	}
-	p.clients.each(func(c *Client) { visit(holder{c, c.session.ID(), c.session}) })
+	p.clients.each(func(c *Client) { visit(leaseHolder{c, c.session.ID(), c.session}) })
 }
 
-// unread reports whether the server itself keeps a client's pings from being read. Such a client
+// pingsUnread reports whether the server itself keeps a client's pings from being read. Such a client
 // counts as active, since a disk may stall for longer than its timeout.
-func (c *Client) unread() bool {
+func (c *Client) pingsUnread() bool {
 	return (c.admission.blocked.Load() || c.Session() == nil) && c.link.Alive()
 }
 
-// leaveAt returns when a server without contact disconnects the client, so that it has a third of
+// disconnectAt returns when a server without contact disconnects the client, so that it has a third of
 // its timeout to find another.
-func (c *Client) leaveAt(s *session.Session) time.Duration {
+func (c *Client) disconnectAt(s *session.Session) time.Duration {
 	least := c.leastTimeout(s)
-	return c.leaseEnd(s) - term(least) + patience(least)
+	return c.leaseEnd(s) - leaseDuration(least) + clientReadTimeout(least)
 }
 
-// dropUnreported disconnects the clients that are due to leave. They would stay, because their
+// dropUnconfirmed disconnects the clients that are due to leave. They would stay, because their
 // pings are answered. Clients of local sessions go too, since they may want a server that works.
 // p.mu is held.
-func (p *Pipeline) dropUnreported() {
+func (p *Pipeline) dropUnconfirmed() {
 	for _, c := range p.clients.all() {
-		if p.now() >= c.leaveAt(c.session) {
-			c.drop(whyLapsed)
+		if p.now() >= c.disconnectAt(c.session) {
+			c.drop(whyLeaseExpired)
 		}
 	}
 }

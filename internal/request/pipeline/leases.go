@@ -18,26 +18,26 @@ import (
 type Leases struct {
 	tick    time.Duration
 	now     func() time.Duration
-	holders func(visit func(holder)) // is called under mu
+	holders func(visit func(leaseHolder)) // is called under mu
 
-	enabled atomic.Bool  // Set was called
-	led     atomic.Int64 // Lease.Heard of the epoch that the pipeline leads, or led last
+	enabled     atomic.Bool  // Set was called
+	quorumHeard atomic.Int64 // Lease.Heard of the epoch that the pipeline leads, or led last
 
-	mu       sync.Mutex
-	contact  Lease
-	lastLead Lease           // the last with Leads
-	leads    int64           // the epoch of the last beginLead
-	relayed  map[int64]int32 // timeouts (ms) of active sessions without a connection here
+	mu           sync.Mutex
+	contact      LeaderContact
+	lastLead     LeaderContact   // the last with Leads
+	leadingEpoch int64           // the epoch of the last beginLead
+	relayed      map[int64]int32 // timeouts (ms) of active sessions without a connection here
 }
 
-// A holder is a client that has a lease.
-type holder struct {
+// A leaseHolder is a client that has a lease.
+type leaseHolder struct {
 	client  *Client
 	id      int64
 	session *session.Session // nil if this server does not know it yet
 }
 
-func (h holder) local() bool { return h.session != nil && h.session.Local() }
+func (h leaseHolder) local() bool { return h.session != nil && h.session.Local() }
 
 // Touch says that a session was active.
 type Touch struct {
@@ -45,7 +45,7 @@ type Touch struct {
 	TimeoutMs int32
 }
 
-func (l *Leases) init(tick time.Duration, now func() time.Duration, holders func(func(holder))) {
+func (l *Leases) init(tick time.Duration, now func() time.Duration, holders func(func(leaseHolder))) {
 	l.tick = tick
 	l.now = now
 	l.holders = holders
@@ -53,7 +53,7 @@ func (l *Leases) init(tick time.Duration, now func() time.Duration, holders func
 }
 
 // Set takes the driver's news, and renews the leases. Before its first call the clients have none.
-func (l *Leases) Set(contact Lease) {
+func (l *Leases) Set(contact LeaderContact) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	was := l.contact
@@ -69,7 +69,7 @@ func (l *Leases) Set(contact Lease) {
 }
 
 // last returns the argument of the last call of Set.
-func (l *Leases) last() Lease {
+func (l *Leases) last() LeaderContact {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.contact
@@ -81,35 +81,35 @@ func (l *Leases) begin(c *Client, s *session.Session) {
 	now := l.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c.lease.restart(now+term(c.leastTimeout(s)), now)
+	c.lease.restart(now+leaseDuration(c.leastTimeout(s)), now)
 }
 
 // renew extends a lease as far as the contact allows. l.mu is held.
-func (l *Leases) renew(h holder) {
-	k, lease := &l.contact, &h.client.lease
-	if lease.touchSent != 0 && lease.touchSent <= k.Received {
+func (l *Leases) renew(h leaseHolder) {
+	contact, lease := &l.contact, &h.client.lease
+	if lease.touchSent != 0 && lease.touchSent <= contact.Received {
 		lease.reported = lease.touchSent
 		lease.touchSent = 0
 	}
 	now := l.now()
 	end := time.Duration(lease.end.Load())
 	least := h.client.leastTimeout(h.session)
-	next := k.Heard + term(least)
+	next := contact.Heard + leaseDuration(least)
 	switch {
-	case end == ownLease:
+	case end == leaderLease:
 		return
 	case h.local(): // it goes only if the server is of no use
 	case now >= end:
 		return
-	case lease.reported >= k.Since:
-		next = min(next, lease.reported+term(h.client.timeout()))
+	case lease.reported >= contact.Since:
+		next = min(next, lease.reported+leaseDuration(h.client.timeout()))
 	default: // it went to an earlier leader, or was lost with its link
 		next = 0
 	}
 	lease.timer.advance(next, now)
-	if k.Vouched != 0 {
-		lease.timer.addPause(k)
-		next = max(next, lease.timer.vouchedEnd(k, least))
+	if contact.Vouched != 0 {
+		lease.timer.addPause(contact)
+		next = max(next, lease.timer.vouchedEnd(contact, least))
 	}
 	if next > end {
 		lease.end.CompareAndSwap(int64(end), int64(next))
@@ -120,18 +120,18 @@ func (l *Leases) renew(h holder) {
 func (l *Leases) beginLead(epoch int64, clients []*Client) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.leads = epoch
+	l.leadingEpoch = epoch
 	l.adoptLead()
 	for _, c := range clients {
-		c.lease.end.Store(ownLease)
+		c.lease.end.Store(leaderLease)
 	}
 }
 
 // adoptLead passes the contact of a leader on, unless the pipeline is still in the term of an
 // earlier epoch. l.mu is held.
 func (l *Leases) adoptLead() {
-	if l.lastLead.Leads == l.leads {
-		l.led.Store(int64(l.lastLead.Heard))
+	if l.lastLead.Leads == l.leadingEpoch {
+		l.quorumHeard.Store(int64(l.lastLead.Heard))
 	}
 }
 
@@ -139,7 +139,7 @@ func (l *Leases) adoptLead() {
 func (l *Leases) endLead() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holders(func(h holder) {
+	l.holders(func(h leaseHolder) {
 		if h.session != nil && h.session.Closing() { // the next leader may commit its end
 			h.client.lease.end.Store(0)
 		} else {
@@ -148,12 +148,12 @@ func (l *Leases) endLead() {
 	})
 }
 
-// keepUnread keeps the sessions of unread clients alive at this server.
-func (l *Leases) keepUnread() {
+// touchUnread keeps the sessions of unread clients alive at this server.
+func (l *Leases) touchUnread() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holders(func(h holder) {
-		if h.session != nil && h.client.unread() {
+	l.holders(func(h leaseHolder) {
+		if h.session != nil && h.client.pingsUnread() {
 			h.session.Prolong(l.now().Milliseconds(), h.client.timeoutMs)
 		}
 	})
@@ -172,13 +172,13 @@ func (l *Leases) Touches(at time.Duration) []Touch {
 func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holders(func(h holder) {
+	l.holders(func(h leaseHolder) {
 		if h.local() {
 			return
 		}
 		lease := &h.client.lease
 		touched := lease.touched.Swap(false)
-		if !touched && !h.client.unread() {
+		if !touched && !h.client.pingsUnread() {
 			return
 		}
 		if lease.touchSent == 0 || lease.touchSent < l.contact.Since { // or a slow link would never confirm one
@@ -207,23 +207,23 @@ func (l *Leases) Relay(touches ...Touch) {
 	}
 }
 
-// Unheard returns for how much longer the contact with a leader or quorum is normal. After that
+// UntilIsolated returns for how much longer the contact with a leader or quorum is normal. After that
 // the driver calls Pipeline.Isolated, several times in a tick.
-func (l *Leases) Unheard() (left time.Duration) {
-	k := l.last()
-	if k.Away {
+func (l *Leases) UntilIsolated() (left time.Duration) {
+	contact := l.last()
+	if contact.Away {
 		return 0
 	}
-	return max(0, k.Heard+l.tick-l.now())
+	return max(0, contact.Heard+l.tick-l.now())
 }
 
 // isolated reports whether there are leases, and the contact on which they rest is not normal.
-func (l *Leases) isolated() bool { return l.enabled.Load() && l.Unheard() == 0 }
+func (l *Leases) isolated() bool { return l.enabled.Load() && l.UntilIsolated() == 0 }
 
 // cutOff reports whether a learner has had no contact for so long that a handshake would wait in
 // vain, and use up the time that its client has to find another server.
 func (l *Leases) cutOff(minTimeout time.Duration) bool {
 	const hiccup = 2 * time.Second
-	k := l.last()
-	return l.enabled.Load() && l.now() >= max(k.Heard, k.Since)+max(hiccup, l.tick, patience(minTimeout))
+	contact := l.last()
+	return l.enabled.Load() && l.now() >= max(contact.Heard, contact.Since)+max(hiccup, l.tick, clientReadTimeout(minTimeout))
 }

@@ -14,7 +14,7 @@ import (
 type leaseRig struct {
 	Leases
 	clock  time.Duration
-	holder holder
+	holder leaseHolder
 }
 
 func newLeaseRig() *leaseRig {
@@ -22,8 +22,8 @@ func newLeaseRig() *leaseRig {
 	s := session.NewTracker(2000).Add(1, 10_000, 0)
 	c := &Client{srv: new(shared), timeoutMs: 10_000, session: s, ready: make(chan struct{})}
 	close(c.ready)
-	r.holder = holder{c, s.ID(), s}
-	r.init(2*time.Second, func() time.Duration { return r.clock }, func(visit func(holder)) { visit(r.holder) })
+	r.holder = leaseHolder{c, s.ID(), s}
+	r.init(2*time.Second, func() time.Duration { return r.clock }, func(visit func(leaseHolder)) { visit(r.holder) })
 	r.begin(c, s)
 	return r
 }
@@ -33,14 +33,14 @@ func TestLeaseRestsOnConfirmedReports(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		now     time.Duration
-		contact Lease
+		contact LeaderContact
 		want    time.Duration
 	}{
-		{"confirmed", 6 * s, Lease{Heard: 5 * s, Since: s, Received: 5 * s}, first + 3*s},
-		{"the leader was last heard before it", 6 * s, Lease{Heard: 3 * s, Since: s, Received: 5 * s}, first + 2*s},
-		{"not confirmed", 6 * s, Lease{Heard: 5 * s, Since: s, Received: 3 * s}, first},
-		{"sent to an earlier leader", 6 * s, Lease{Heard: 6 * s, Since: 5 * s, Received: 6 * s}, first},
-		{"confirmed after the lease's end", 11 * s, Lease{Heard: 11 * s, Since: s, Received: 11 * s}, first},
+		{"confirmed", 6 * s, LeaderContact{Heard: 5 * s, Since: s, Received: 5 * s}, first + 3*s},
+		{"the leader was last heard before it", 6 * s, LeaderContact{Heard: 3 * s, Since: s, Received: 5 * s}, first + 2*s},
+		{"not confirmed", 6 * s, LeaderContact{Heard: 5 * s, Since: s, Received: 3 * s}, first},
+		{"sent to an earlier leader", 6 * s, LeaderContact{Heard: 6 * s, Since: 5 * s, Received: 6 * s}, first},
+		{"confirmed after the lease's end", 11 * s, LeaderContact{Heard: 11 * s, Since: s, Received: 11 * s}, first},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			r := newLeaseRig()

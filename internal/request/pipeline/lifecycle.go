@@ -37,10 +37,10 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	p.reads = query.Server{ACL: opt.ACL, Watches: watch.New(), MaxRecord: opt.MaxRecord, MaxBatch: opt.MaxBatch,
 		MaxMulti: int64(opt.OutLimit), MultiRead: opt.MultiRead}
 	p.clients.set = map[*Client]struct{}{}
-	p.flight.opening = map[int64]*request{}
+	p.proposals.creating = map[int64]*queuedRequest{}
 	p.admission.init(&opt)
-	p.leases.init(opt.Tick, p.now, p.eachHolder)
-	p.comparison.init(&opt, &p.counts.DigestMismatches)
+	p.leases.init(opt.Tick, p.now, p.eachLeaseHolder)
+	p.digests.init(&opt, &p.counts.DigestMismatches)
 	p.memory.srv, p.reads.Room = &p.shared, &p.memory
 	p.memory.SetPolicy(datalimit.Policy{})
 	p.applying.age.To = &opt.Meters.Writes.Propagation
@@ -63,7 +63,7 @@ func (p *Pipeline) Start(log Replicator) {
 // LeadAlone makes a single server take writes, at its start or after Pause and Restore.
 func (p *Pipeline) LeadAlone(log Replicator) {
 	l := newLeader(p, log, p.adoptTree(false))
-	p.become(l, 0, func() {})
+	p.changeRole(l, 0, func() {})
 	l.closeOrphans()
 }
 

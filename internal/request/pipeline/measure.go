@@ -22,24 +22,24 @@ func (p *Pipeline) Meters() *meter.Set { return p.opt.Meters }
 // Proposals returns how many transactions this server has proposed, and how many of these
 // are no longer in flight.
 func (p *Pipeline) Proposals() (made, ended int64) {
-	f := &p.flight
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.added, f.added - int64(len(f.proposed))
+	t := &p.proposals
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.added, t.added - int64(len(t.proposed))
 }
 
 // DropProbability returns the share of new connections that the throttle drops at random.
 func (p *Pipeline) DropProbability() float64 {
-	_, drop := p.admission.terms.Load().bucket.state()
+	_, drop := p.admission.limits.Load().bucket.state()
 	return drop
 }
 
 func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 	m := &p.opt.Meters.Clients
-	deficit, _ := p.admission.terms.Load().bucket.state()
+	deficit, _ := p.admission.limits.Load().bucket.state()
 	m.TokenDeficit.Add(deficit)
 	m.BytesReceived.Add(int64(4 + len(frame)))
-	if c.hello.SessionID != 0 {
+	if c.connectRequest.SessionID != 0 {
 		m.Resumes.Add(1)
 	}
 }
@@ -51,12 +51,12 @@ func (p *Pipeline) measureQueue(c *Client) {
 	m.SessionReads.Add(int(c.queue.reads.Load()) + 1)
 }
 
-func (p *Pipeline) measureSubmitted(list []*request) {
+func (p *Pipeline) measureSubmitted(list []*queuedRequest) {
 	now, waited := p.now(), meter.Run{To: &p.opt.Meters.Writes.Queue}
 	for _, r := range list {
 		r.submitted = now
 		if r.write != nil {
-			r.handed = now
+			r.handedOff = now
 			waited.Took(now - r.received)
 		}
 	}
@@ -64,10 +64,10 @@ func (p *Pipeline) measureSubmitted(list []*request) {
 }
 
 // measurePrepared records a batch that is about to be proposed, and returns the time.
-func (p *Pipeline) measurePrepared(list []*request, began time.Duration) time.Duration {
+func (p *Pipeline) measurePrepared(list []*queuedRequest, began time.Duration) time.Duration {
 	m, now, closes := &p.opt.Meters.Writes, p.now(), 0
 	for _, r := range list {
-		r.handed = now
+		r.handedOff = now
 		if r.op == proto.OpCloseSession {
 			closes++
 		}
@@ -99,7 +99,7 @@ func (p *Pipeline) measureChange(t *proto.Txn) {
 // times at which Commit asked for the tree's lock, got it, and released it.
 func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	a, m, now := &p.applying, &p.opt.Meters.Writes, p.now()
-	local := p.measureAnswered(began, now)
+	local := p.measureCompleted(began, now)
 	p.logSlowWrites(began, applied, now)
 	m.Apply.TookEach(applied-began, local)
 	m.Reply.TookEach(now-applied, local)
@@ -117,24 +117,24 @@ func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	a.viewer.dequeued = 0
 }
 
-// noteAnswered notes the times of a write while it is in the processor's cache.
-func (a *batchState) noteAnswered(r *request) {
+// recordBurst notes the times of a write while it is in the processor's cache.
+func (a *applyState) recordBurst(r *queuedRequest) {
 	if r.client == nil {
 		return
 	}
-	if n := len(a.bursts); n > 0 && a.bursts[n-1].received == r.received && a.bursts[n-1].handed == r.handed {
+	if n := len(a.bursts); n > 0 && a.bursts[n-1].received == r.received && a.bursts[n-1].handedOff == r.handedOff {
 		a.bursts[n-1].writes++
 	} else {
-		a.bursts = append(a.bursts, writeBurst{r.received, r.handed, 1})
+		a.bursts = append(a.bursts, writeBurst{r.received, r.handedOff, 1})
 	}
 }
 
-// measureAnswered records the batch's writes of this server's clients, and returns their number.
-func (p *Pipeline) measureAnswered(committed, now time.Duration) (n int) {
+// measureCompleted records the batch's writes of this server's clients, and returns their number.
+func (p *Pipeline) measureCompleted(committed, now time.Duration) (n int) {
 	a, m := &p.applying, &p.opt.Meters.Writes
 	for _, b := range a.bursts {
 		n += b.writes
-		m.Replicate.TookEach(committed-max(b.handed, b.received), b.writes)
+		m.Replicate.TookEach(committed-max(b.handedOff, b.received), b.writes)
 		m.Latency.TookEach(now-b.received, b.writes)
 	}
 	a.bursts = a.bursts[:0]

@@ -27,7 +27,7 @@ type Memory struct {
 	refusedWrite, refusedWatch, refusedSession atomic.Pointer[recheck]
 
 	mu      sync.Mutex
-	reports map[int64]memoryReport // by the learner's id
+	reports map[int64]learnerMemory // by the learner's id
 }
 
 // Memory returns the account of the pipeline's memory.
@@ -163,8 +163,8 @@ const (
 	whyNoWatches = "memory.dataLimit leaves no room for its watches"
 )
 
-// screenSession returns why a host gets no new session, or "".
-func (m *Memory) screenSession(host string) (why string) {
+// checkNewSession returns why a host gets no new session, or "".
+func (m *Memory) checkNewSession(host string) (why string) {
 	policy, use := m.current()
 	refusal := policy.NewSession(use, holdingOf(m.srv.sessions.Host(host), use))
 	if m.Allows(refusal, host) {

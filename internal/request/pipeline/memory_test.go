@@ -437,7 +437,7 @@ func TestSessionsHaveAShare(t *testing.T) {
 	if ok, why := r.p.canServe(r.p.NewClient(w, "", "")); ok || why != whyNoSession {
 		t.Errorf("a new session: %v, %q", ok, why)
 	}
-	if ok, why := r.p.canServe(&Client{link: w, hello: proto.ConnectRequest{SessionID: 1}}); !ok {
+	if ok, why := r.p.canServe(&Client{link: w, connectRequest: proto.ConnectRequest{SessionID: 1}}); !ok {
 		t.Errorf("a session that exists: %s", why)
 	}
 	r.p.sessions.Remove(1)
@@ -527,11 +527,11 @@ func TestLargerLearnerStopsNoWrites(t *testing.T) {
 	r.limitData(smallLimit, 4*smallLimit)
 	w := r.connect()
 	danger := r.p.memory.Policy().Danger()
-	r.p.memory.Reported(4, Fullness{Clients: 2 * danger, Danger: 8 * danger})
+	r.p.memory.Reported(4, MemoryReport{Clients: 2 * danger, Danger: 8 * danger})
 	if code := w.does(mk("/a", 0)); code != proto.OK {
 		t.Errorf("beside a learner that is a quarter full: %v", code)
 	}
-	r.p.memory.Reported(4, Fullness{Clients: 8 * danger, Danger: 8 * danger})
+	r.p.memory.Reported(4, MemoryReport{Clients: 8 * danger, Danger: 8 * danger})
 	if code := w.does(mk("/b", 0)); code != proto.ErrQuotaExceeded {
 		t.Errorf("beside a learner that is full: %v", code)
 	}

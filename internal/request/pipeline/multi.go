@@ -20,39 +20,39 @@ var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 
 // eachStep calls yield for each step of a multi, or of a multiRead if reads is set. yield must
 // not keep the pointer. After an error the steps that were yielded are void.
-func eachStep(d *jute.Coder, reads bool, rows func(proto.OpCode) *operation, yield func(*operation, *prepare.Step)) proto.Code {
+func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation, yield func(*operation, *prepare.Step)) proto.Code {
 	s, firstReads := stepPool.Get().(*prepare.Step), reads
 	defer stepPool.Put(s)
 	for n := 0; ; n++ {
 		*s = prepare.Step{}
 		var h proto.MultiHeader
 		h.Fields(d)
-		row := rows(h.Type)
+		entry := find(h.Type)
 		switch {
-		case d.Err() != nil, h.Done && firstReads && !reads, !h.Done && row.step == nil:
+		case d.Err() != nil, h.Done && firstReads && !reads, !h.Done && entry.step == nil:
 			return proto.ErrMarshalling
 		case h.Done && firstReads != reads:
 			return errWriteInRead
 		case h.Done:
 			return proto.OK
 		case n == 0:
-			firstReads = row.part != nil
+			firstReads = entry.part != nil
 		}
-		s.Op, s.Prepare = h.Type, row.prepare
-		switch row.step(s, d); {
-		case d.Err() != nil, s.Refusal == proto.OK && firstReads != (row.part != nil):
+		s.Op, s.Prepare = h.Type, entry.prepare
+		switch entry.step(s, d); {
+		case d.Err() != nil, s.Refusal == proto.OK && firstReads != (entry.part != nil):
 			return proto.ErrMarshalling
 		case s.Refusal != proto.OK:
 			return s.Refusal
 		}
-		yield(row, s)
+		yield(entry, s)
 	}
 }
 
 func decodeMulti(multi *prepare.Step, d *jute.Coder) { decodeSteps(multi, d, lookup) }
 
-func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *operation) {
-	multi.Refusal = eachStep(d, false, rows, func(_ *operation, s *prepare.Step) { multi.Add(s) })
+func decodeSteps(multi *prepare.Step, d *jute.Coder, find func(proto.OpCode) *operation) {
+	multi.Refusal = eachStep(d, false, find, func(_ *operation, s *prepare.Step) { multi.Add(s) })
 	if multi.Refusal != proto.OK {
 		multi.Steps = nil
 	}
@@ -60,8 +60,8 @@ func decodeSteps(multi *prepare.Step, d *jute.Coder, rows func(proto.OpCode) *op
 
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
 	var steps []query.Step
-	code := eachStep(r.Decoder(), true, lookup, func(row *operation, s *prepare.Step) {
-		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: row.part})
+	code := eachStep(r.Decoder(), true, lookup, func(entry *operation, s *prepare.Step) {
+		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: entry.part})
 	})
 	switch code {
 	case proto.OK:

@@ -25,7 +25,7 @@ type operation struct {
 	// Of a write.
 	decode  func(*prepare.Step, *jute.Coder) // nil if it has no record
 	prepare prepare.Func
-	reply   outcome
+	apply   txnApplier
 	audit   string // its name in the audit log, or unaudited
 
 	step func(*prepare.Step, *jute.Coder) // decodes it within a multi or multiRead; nil if it is allowed in neither
@@ -94,49 +94,49 @@ var operations = map[proto.OpCode]*operation{
 		step: prepare.DecodeReadStep, part: query.ChildrenPart, member: query.ChildrenMember},
 
 	proto.OpCreate: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendPath)},
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, apply: singleApplier(appendPath)},
 	proto.OpCreate2: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendCreated)},
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, apply: singleApplier(appendCreated)},
 	proto.OpCreateContainer: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, reply: result(appendCreated)},
+		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, apply: singleApplier(appendCreated)},
 	proto.OpCreateTTL: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreateTTL, step: prepare.DecodeCreateTTLStep, prepare: prepare.Create, reply: result(appendCreated)},
+		decode: prepare.DecodeCreateTTL, step: prepare.DecodeCreateTTLStep, prepare: prepare.Create, apply: singleApplier(appendCreated)},
 	proto.OpDelete: {short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeDelete, step: prepare.DecodeDelete, prepare: prepare.Delete, reply: noRecord},
+		decode: prepare.DecodeDelete, step: prepare.DecodeDelete, prepare: prepare.Delete, apply: noRecord},
 	proto.OpSetData: {short: "SETD", kind: kindWrite, paths: lookedUp, audit: "setData",
-		decode: prepare.DecodeSetData, step: prepare.DecodeSetData, prepare: prepare.SetData, reply: result(appendStat)},
+		decode: prepare.DecodeSetData, step: prepare.DecodeSetData, prepare: prepare.SetData, apply: singleApplier(appendStat)},
 	proto.OpSetACL: {short: "SETA", kind: kindWrite, paths: lookedUp, audit: "setAcl",
-		decode: prepare.DecodeSetACL, prepare: prepare.SetACL, reply: result(appendStat)},
+		decode: prepare.DecodeSetACL, prepare: prepare.SetACL, apply: singleApplier(appendStat)},
 	proto.OpDeleteContainer: {short: "DELE", kind: kindWrite, paths: named, audit: "delete",
-		decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer, reply: noRecord},
+		decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer, apply: noRecord},
 	proto.OpMulti: {short: "MULT", kind: kindWrite, paths: inSteps, audit: "multiOperation",
-		decode: decodeMulti, prepare: prepare.Multi, reply: results{}},
+		decode: decodeMulti, prepare: prepare.Multi, apply: multiApplier{}},
 	proto.OpReconfig: {short: "RECO", kind: kindWrite, paths: noPath, audit: "reconfig",
-		decode: prepare.DecodeReconfig, prepare: prepare.Reconfig, reply: result(appendNode)},
+		decode: prepare.DecodeReconfig, prepare: prepare.Reconfig, apply: singleApplier(appendNode)},
 	proto.OpCloseSession: {short: "CLOS", kind: kindWrite, paths: noPath, audit: unaudited, // auditTxn records its znodes
-		prepare: prepare.CloseSession, reply: noRecord},
+		prepare: prepare.CloseSession, apply: noRecord},
 	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // it changes nothing, and is only a step
-		step: prepare.DecodeDelete, prepare: prepare.Check, reply: noRecord},
+		step: prepare.DecodeDelete, prepare: prepare.Check, apply: noRecord},
 
 	proto.OpFilteredList:  {feature: proto.FeatureFilteredList, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.FilteredMember},
 	proto.OpListWithStats: {feature: proto.FeatureListWithStats, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.StatsMember},
 	proto.OpListRecursive: {feature: proto.FeatureListRecursive, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.RecursiveMember},
 	proto.OpCheckNotExists: {feature: proto.FeatureCheckNotExists, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
-		decode: prepare.DecodeCheckNotExists, step: prepare.DecodeCheckNotExists, prepare: prepare.CheckNotExists, reply: noReply},
+		decode: prepare.DecodeCheckNotExists, step: prepare.DecodeCheckNotExists, prepare: prepare.CheckNotExists, apply: noReply},
 	proto.OpCheckStat: {feature: proto.FeatureCheckStat, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
-		decode: prepare.DecodeCheckStat, step: prepare.DecodeCheckStat, prepare: prepare.CheckStat, reply: noReply},
+		decode: prepare.DecodeCheckStat, step: prepare.DecodeCheckStat, prepare: prepare.CheckStat, apply: noReply},
 	proto.OpCreateIfNotExists: {feature: proto.FeatureCreateIfNotExists, short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreateIfNotExists, step: prepare.DecodeCreateIfNotExists, prepare: prepare.CreateIfNotExists, reply: pathReply},
+		decode: prepare.DecodeCreateIfNotExists, step: prepare.DecodeCreateIfNotExists, prepare: prepare.CreateIfNotExists, apply: pathReply},
 	proto.OpTryRemove: {feature: proto.FeatureTryRemove, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeTryRemove, step: prepare.DecodeTryRemove, prepare: prepare.TryRemove, reply: noReply},
+		decode: prepare.DecodeTryRemove, step: prepare.DecodeTryRemove, prepare: prepare.TryRemove, apply: noReply},
 	proto.OpRemoveRecursive: {feature: proto.FeatureRemoveRecursive, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, reply: noReply},
+		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, apply: noReply},
 }
 
 // No opcode of a client selects these rows.
 var (
 	createSession = &operation{short: "SESS", kind: kindWrite, paths: noPath, audit: unaudited, // it changes no znode
-		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, reply: noRecord}
+		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, apply: noRecord}
 	leaveSession = &operation{kind: kindLeave}
 	unknown      = &operation{short: "NA"}
 )
@@ -151,8 +151,8 @@ func init() { byCode = index(operations) }
 
 func index(rows map[proto.OpCode]*operation) []*operation {
 	list := slices.Repeat([]*operation{unknown}, int(slices.Max(slices.Collect(maps.Keys(rows)))-lowestCode+1))
-	for op, row := range rows {
-		list[op-lowestCode] = row
+	for op, entry := range rows {
+		list[op-lowestCode] = entry
 	}
 	return list
 }

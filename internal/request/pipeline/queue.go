@@ -34,7 +34,7 @@ const (
 // requestQueue is a client's queue. The counts change under mu, and may be read without it.
 type requestQueue struct {
 	mu         sync.Mutex
-	head, tail *request
+	head, tail *queuedRequest
 	length     atomic.Int32
 	reads      atomic.Int32 // requests that are not pending
 	writeBytes atomic.Int64 // of the writes and syncs, including refused ones
@@ -43,7 +43,7 @@ type requestQueue struct {
 }
 
 // push appends a request. q.mu is held.
-func (q *requestQueue) push(r *request) {
+func (q *requestQueue) push(r *queuedRequest) {
 	if q.tail == nil {
 		q.head = r
 	} else {
@@ -88,13 +88,13 @@ func (q *requestQueue) clear() {
 
 // full reports whether a write or a sync must wait. The next write of any other client is behind the
 // queue's bytes in the log. The reads count too, because a write that the role refuses becomes one.
-func (q *requestQueue) full(mostBytes int64) bool {
-	tooManyBytes := mostBytes > 0 && q.writeBytes.Load() > mostBytes
+func (q *requestQueue) full(maxBytes int64) bool {
+	tooManyBytes := maxBytes > 0 && q.writeBytes.Load() > maxBytes
 	return tooManyBytes || q.reads.Load() > readsQueued
 }
 
 // firstWrite returns the oldest write that waits for its transaction, or nil. q.mu is held.
-func (q *requestQueue) firstWrite() *request {
+func (q *requestQueue) firstWrite() *queuedRequest {
 	r := q.head
 	for r != nil && !r.isWrite() {
 		r = r.next
@@ -102,9 +102,9 @@ func (q *requestQueue) firstWrite() *request {
 	return r
 }
 
-// unansweredWrite reports whether the client has a write that waits for its transaction,
+// pendingWrite reports whether the client has a write that waits for its transaction,
 // and whether the oldest one was forwarded.
-func (q *requestQueue) unansweredWrite() (has, forwarded bool) {
+func (q *requestQueue) pendingWrite() (has, forwarded bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	r := q.firstWrite()
@@ -119,7 +119,7 @@ func (q *requestQueue) stuck(before time.Duration) bool {
 }
 
 // enqueue appends a request and returns the number of reads in the queue.
-func (c *Client) enqueue(r *request) (reads int) {
+func (c *Client) enqueue(r *queuedRequest) (reads int) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	c.queue.push(r)
@@ -164,7 +164,7 @@ func (c *Client) clearQueue() {
 	defer c.queue.mu.Unlock()
 	for r := c.queue.head; r != nil; r = r.next {
 		if r.isWrite() { // it may still be committed
-			c.auditUnapplied(&r.call, audit.Invoked)
+			c.auditUnapplied(&r.request, audit.Invoked)
 			if r.sent {
 				c.session.Adrift.Store(true)
 			}
@@ -184,7 +184,7 @@ func (c *Client) drop(why string) {
 }
 
 // synced records that the leader has answered the sync r.
-func (c *Client) synced(r *request) {
+func (c *Client) synced(r *queuedRequest) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	if r.pending && !r.dropped {
@@ -194,25 +194,25 @@ func (c *Client) synced(r *request) {
 }
 
 // syncToRead makes a pending sync an ordinary read. c.queue.mu is held.
-func (c *Client) syncToRead(r *request) {
+func (c *Client) syncToRead(r *queuedRequest) {
 	r.pending = false
 	c.queue.reads.Add(1)
 	c.srv.admission.uncount(r)
 }
 
-// readable reports whether the head can be answered now. c.queue.mu is held.
-func (c *Client) readable() bool {
+// headIsReady reports whether the head can be answered now. c.queue.mu is held.
+func (c *Client) headIsReady() bool {
 	return c.queue.head != nil && !c.queue.head.pending && !c.srv.paused.Load()
 }
 
-// answerHead calls answer for the read at the head, and removes the read unless it needs
+// serveHead calls answer for the read at the head, and removes the read unless it needs
 // memory. c.queue.mu is held and v is pinned.
-func (c *Client) answerHead(v *viewer, rest *leftover) {
+func (c *Client) serveHead(v *viewer, work *deferredWork) {
 	r := c.queue.head
 	if !c.detached.Load() {
-		c.answer(v, &r.call, rest)
+		c.serveRead(v, &r.request, work)
 	}
-	if rest.needs == 0 {
+	if work.needs == 0 {
 		v.dequeued++
 		c.queue.pop()
 		r.free()
@@ -221,7 +221,7 @@ func (c *Client) answerHead(v *viewer, rest *leftover) {
 
 // startDrain starts drain if it has work. c.queue.mu is held.
 func (c *Client) startDrain() {
-	if !c.queue.draining && c.readable() {
+	if !c.queue.draining && c.headIsReady() {
 		c.queue.draining = true
 		c.srv.opt.Scheduler.Go(c.drain)
 	}
@@ -230,53 +230,53 @@ func (c *Client) startDrain() {
 // drain answers the reads at the head of the queue.
 func (c *Client) drain() {
 	var v viewer
-	for rest := (leftover{}); ; {
+	for work := (deferredWork{}); ; {
 		v = viewer{open: true, pinned: true}
 		v.SetView(c.srv.tree.View(c.number))
 		v.opened = c.srv.now()
 		c.queue.mu.Lock()
-		for v.cost < readsPerView && c.readable() && !c.out.Crowded() {
-			c.answerHead(&v, &rest)
-			if rest.needs > 0 || rest.build != nil || rest.reserved > 0 {
+		for v.cost < readsPerView && c.headIsReady() && !c.out.Crowded() {
+			c.serveHead(&v, &work)
+			if work.needs > 0 || work.build != nil || work.reserved > 0 {
 				break
 			}
 		}
-		more := c.readable() || rest.build != nil
+		more := c.headIsReady() || work.build != nil
 		c.queue.draining = more
 		c.queue.mu.Unlock()
 		v.View.Close()
 		v.report(c.srv)
 		c.srv.opt.Meters.Reads.ByDrain.Add(v.dequeued)
 
-		rest.finish(c)
+		work.finish(c)
 		c.link.Flush()
 		if !more {
 			return
 		}
 		c.out.WaitRoom()
-		if !rest.reserve(c) {
+		if !work.reserve(c) {
 			c.detached.Store(true)
 			c.abort("")
 		}
 	}
 }
 
-// answerForApplier is answerHead for the applier, which leaves long work to another
+// serveHeadOnApplier is serveHead for the applier, which leaves long work to another
 // goroutine. It reports whether the read is answered.
-func (c *Client) answerForApplier(v *viewer, memory int64) bool {
-	rest := leftover{reserved: memory} // not of the budget, so there is nothing to release
-	c.answerHead(v, &rest)
-	if build := rest.build; build != nil {
+func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
+	work := deferredWork{reserved: memory} // not of the budget, so there is nothing to release
+	c.serveHead(v, &work)
+	if build := work.build; build != nil {
 		c.srv.opt.Scheduler.Go(func() {
 			build()
 			c.link.Flush()
 		})
 	}
-	return rest.needs == 0
+	return work.needs == 0
 }
 
-// answerBefore answers the reads before the write r, which the applier applies next.
-func (c *Client) answerBefore(r *request, v *viewer) {
+// serveReadsBefore answers the reads before the write r, which the applier applies next.
+func (c *Client) serveReadsBefore(r *queuedRequest, v *viewer) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	for !r.dropped && !c.queue.head.isWrite() {
@@ -285,13 +285,13 @@ func (c *Client) answerBefore(r *request, v *viewer) {
 			// proposed before.
 			c.syncToRead(c.queue.head)
 		}
-		c.answerForApplier(v, math.MaxInt64) // the applier cannot wait for memory
+		c.serveHeadOnApplier(v, math.MaxInt64) // the applier cannot wait for memory
 	}
 }
 
 // complete answers the write r, which the applier has just applied. It reports false if
 // r was dropped.
-func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, record []byte, now time.Duration) bool {
+func (c *Client) complete(r *queuedRequest, v *viewer, z proto.Zxid, code proto.Code, record []byte, now time.Duration) bool {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	switch {
@@ -304,7 +304,7 @@ func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, 
 	case code == proto.ErrSessionMoved:
 		c.abort(whyMoved)
 	default:
-		c.send(&r.call, z, code, record, now)
+		c.send(&r.request, z, code, record, now)
 		if r.op == proto.OpCloseSession {
 			c.link.Last("")
 		}
@@ -315,7 +315,7 @@ func (c *Client) complete(r *request, v *viewer, z proto.Zxid, code proto.Code, 
 	c.applier.wrote = z
 	c.queue.pop()
 	for range readsWithWrite {
-		if !c.readable() || c.queue.head.row.cost != light || c.out.Crowded() || !c.answerForApplier(v, 0) {
+		if !c.headIsReady() || c.queue.head.operation.cost != light || c.out.Crowded() || !c.serveHeadOnApplier(v, 0) {
 			break
 		}
 	}

@@ -28,7 +28,7 @@ func TestQueuedReadsAreBounded(t *testing.T) {
 		for range reads {
 			reader.Serve(c, withLengths(frameOf(2, proto.OpGetData, &proto.PathWatch{Path: paths[0]})))
 		}
-		reader.Propose()
+		reader.SubmitWrites()
 	}()
 	testutil.Await(t, "the queue to fill", func() bool { return c.Waiting() == 1+readsQueued+1 })
 	select {
@@ -78,7 +78,7 @@ func TestReadsBehindAWrite(t *testing.T) {
 				reader.Serve(c, withLengths(frameOf(int32(100*i+1+k), op, &proto.PathWatch{Path: paths[0]})))
 			}
 		}
-		reader.Propose()
+		reader.SubmitWrites()
 		c.link.Flush()
 		got = got[:0]
 		log.commit(p)

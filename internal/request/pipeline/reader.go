@@ -16,10 +16,10 @@ import (
 
 // Worker is a goroutine that reads several connections with one Reader.
 type Worker interface {
-	// Proposed is called when the gathered writes have been proposed. Until then no other
+	// Submitted is called when the gathered writes have been proposed. Until then no other
 	// goroutine may read the connections that sent them, or their next requests could
 	// overtake these writes.
-	Proposed()
+	Submitted()
 	// Yield is called before the Reader blocks or works for long. Another goroutine should
 	// take over the worker's other connections.
 	Yield()
@@ -27,8 +27,8 @@ type Worker interface {
 
 type noWorker struct{}
 
-func (noWorker) Proposed() {}
-func (noWorker) Yield()    {}
+func (noWorker) Submitted() {}
+func (noWorker) Yield()     {}
 
 // Reader serves requests for one goroutine. It answers reads at once where it can. It
 // gathers writes, also of several clients, so that they are prepared together.
@@ -36,7 +36,7 @@ type Reader struct {
 	p      *Pipeline
 	worker Worker
 	viewer viewer
-	writes []*request
+	writes []*queuedRequest
 	bytes  int // of writes
 
 	unserved []byte // the frames of this call of Serve that follow the current one
@@ -53,160 +53,160 @@ func (p *Pipeline) NewReader(w Worker) *Reader {
 // Serve serves whole frames, each with its length, of a client past its handshake. It
 // does not keep frames. The caller then flushes the client's replies, and calls Propose
 // before it waits for more.
-func (r *Reader) Serve(c *Client, frames []byte) {
-	defer r.endServe(c)
-	r.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
-	now := r.p.now()
+func (rd *Reader) Serve(c *Client, frames []byte) {
+	defer rd.endServe(c)
+	rd.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
+	now := rd.p.now()
 	for n := 0; len(frames) > 0 && !c.reader.gone; n++ {
-		if n%tree.WarmMost == 0 && r.p.tree.Len() >= warmFrom {
-			c.warm(&r.viewer, frames)
+		if n%tree.WarmMost == 0 && rd.p.tree.Len() >= warmFrom {
+			c.warm(&rd.viewer, frames)
 		}
 		if c.out.Crowded() {
-			r.awaitReading(c)
-			now = r.p.now()
+			rd.awaitReading(c)
+			now = rd.p.now()
 		}
 		c.stats.received.Add(1)
 		var frame []byte
 		frame, frames = cutFrame(frames)
-		r.unserved = frames
+		rd.unserved = frames
 		if len(frame) < headerLen {
-			r.disconnect(c, fmt.Sprintf("frame of %d bytes is too short for a request", len(frame)))
+			rd.disconnect(c, fmt.Sprintf("frame of %d bytes is too short for a request", len(frame)))
 			return
 		}
 		op := opOf(frame)
 		xid := int32(binary.BigEndian.Uint32(frame))
-		q := call{xid: xid, op: op, row: lookup(op), body: frame[headerLen:], ids: c.IDs(), received: now}
-		if r.admit(c, &q) {
-			r.dispatch(c, &q)
+		req := request{xid: xid, op: op, operation: lookup(op), body: frame[headerLen:], ids: c.IDs(), received: now}
+		if rd.admit(c, &req) {
+			rd.dispatch(c, &req)
 		}
-		now = q.received // later, if a rule has held the request
+		now = req.received // later, if a rule has held the request
 	}
 }
 
-func (r *Reader) endServe(c *Client) {
-	r.unserved = nil
+func (rd *Reader) endServe(c *Client) {
+	rd.unserved = nil
 	c.admission.input.releaseFrame()
-	r.viewer.close()
-	r.viewer.report(&r.p.shared)
+	rd.viewer.close()
+	rd.viewer.report(&rd.p.shared)
 }
 
-// Gathered reports whether there are writes to propose.
-func (r *Reader) Gathered() bool { return len(r.writes) > 0 }
+// HasBatchedWrites reports whether there are writes to propose.
+func (rd *Reader) HasBatchedWrites() bool { return len(rd.writes) > 0 }
 
-// Propose submits the gathered writes.
-func (r *Reader) Propose() {
-	if len(r.writes) == 0 {
+// SubmitWrites submits the gathered writes.
+func (rd *Reader) SubmitWrites() {
+	if len(rd.writes) == 0 {
 		return
 	}
-	r.viewer.close()
-	r.p.examine(r.writes, r.writes[0].client.number)
-	if !r.p.submit(r.writes) {
-		for _, w := range r.writes {
-			w.client.reader.gone = true // a reply to a later request would be out of order
+	rd.viewer.close()
+	rd.p.prevalidate(rd.writes, rd.writes[0].client.number)
+	if !rd.p.submit(rd.writes) {
+		for _, r := range rd.writes {
+			r.client.reader.gone = true // a reply to a later request would be out of order
 		}
 	}
-	clear(r.writes)
-	r.writes = r.writes[:0]
-	r.bytes = 0
-	r.worker.Proposed()
+	clear(rd.writes)
+	rd.writes = rd.writes[:0]
+	rd.bytes = 0
+	rd.worker.Submitted()
 }
 
 // yield prepares for work that may take long, so that it holds up neither the applier nor other clients.
-func (r *Reader) yield() {
-	r.viewer.close()
-	r.worker.Yield()
+func (rd *Reader) yield() {
+	rd.viewer.close()
+	rd.worker.Yield()
 }
 
 // disconnect serves no more requests of the client.
-func (r *Reader) disconnect(c *Client, why string) {
-	r.Propose()
-	r.viewer.close()
+func (rd *Reader) disconnect(c *Client, why string) {
+	rd.SubmitWrites()
+	rd.viewer.close()
 	c.reader.gone = true
 	c.link.Hangup(why)
 }
 
 // dispatch serves a request that is admitted.
-func (r *Reader) dispatch(c *Client, q *call) {
-	if q.op == proto.OpCloseSession && c.session.Local() {
-		r.Propose()
+func (rd *Reader) dispatch(c *Client, req *request) {
+	if req.op == proto.OpCloseSession && c.session.Local() {
+		rd.SubmitWrites()
 		if c.session.Local() { // unless a write before it has upgraded the session
-			q.row = leaveSession
+			req.operation = leaveSession
 		}
 	}
-	kind := q.row.kind
+	kind := req.operation.kind
 	switch {
-	case q.refusal != proto.OK:
+	case req.refusal != proto.OK:
 	case c.readOnly && (kind == kindWrite || kind == kindSync):
-		q.refusal = proto.ErrNotReadOnly
+		req.refusal = proto.ErrNotReadOnly
 	case kind == kindWrite:
-		q.refusal = r.gather(c, q)
-		if q.refusal == proto.OK {
+		req.refusal = rd.batchWrite(c, req)
+		if req.refusal == proto.OK {
 			return
 		}
-	case kind == kindSync && r.p.ensemble:
-		q.refusal = r.sync(c, q)
-		if q.refusal == proto.OK {
+	case kind == kindSync && rd.p.ensemble:
+		req.refusal = rd.submitSync(c, req)
+		if req.refusal == proto.OK {
 			return
 		}
-	case q.row.batched() && q.batch == nil: // admit has closed the view
-		q.refusal = q.decodeMembers(r.p.opt.MaxRecord)
+	case req.operation.isKeeperRead() && req.keeperRead == nil: // admit has closed the view
+		req.refusal = req.decodeMembers(rd.p.opt.MaxRecord)
 	case kind == kindPing:
-		q.xid = proto.XidPing
-		answered := c.notePing(q.received)
+		req.xid = proto.XidPing
+		answered := c.notePing(req.received)
 		if answered {
 			return
 		}
 	}
-	r.read(c, q)
-	if q.batch != nil && q.batch.c != nil {
-		r.streamBatch(c, q)
+	rd.respondInOrder(c, req)
+	if req.keeperRead != nil && req.keeperRead.c != nil {
+		rd.streamKeeperRead(c, req)
 	}
 	if kind == kindUnknown || kind == kindLeave {
 		c.reader.gone = true
 	}
 }
 
-// gather decodes a write and keeps it for Propose. It returns an error if it does not.
-func (r *Reader) gather(c *Client, q *call) proto.Code {
-	p := r.p
-	w := newWrite(q, c.session.ID())
-	code := w.decode(&p.opt)
+// batchWrite decodes a write and keeps it for Propose. It returns an error if it does not.
+func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
+	p := rd.p
+	r := newWrite(req, c.session.ID())
+	code := r.decode(&p.opt)
 	if code != proto.OK {
 		return code
 	}
-	if w.write.Keeper && !c.rely() { // the offer has ended just now
+	if r.write.Keeper && !c.useKeeperOps() { // the offer has ended just now
 		return proto.ErrUnimplemented
 	}
-	w.client = c
-	w.claim = c.admission.input.takeFrame()
-	p.admission.countLarge(w)
-	r.awaitTurnToWrite(c, w)
-	r.writes = append(r.writes, w)
-	r.bytes += w.size()
-	if q.op == proto.OpCloseSession {
+	r.client = c
+	r.claim = c.admission.input.takeFrame()
+	p.admission.countLarge(r)
+	rd.awaitTurnToWrite(c, r)
+	rd.writes = append(rd.writes, r)
+	rd.bytes += r.size()
+	if req.op == proto.OpCloseSession {
 		c.reader.gone = true
 	}
-	if c.reader.gone || len(r.writes) >= batchWrites || r.bytes > batchBytes {
-		r.Propose()
+	if c.reader.gone || len(rd.writes) >= batchWrites || rd.bytes > batchBytes {
+		rd.SubmitWrites()
 	}
 	return proto.OK
 }
 
-// sync submits a sync, which is pending like a write until the leader has answered. It
+// submitSync submits a sync, which is pending like a write until the leader has answered. It
 // returns an error if it does not.
-func (r *Reader) sync(c *Client, q *call) proto.Code {
-	d := jute.AliasDecoder(q.body)
-	d.Limit(r.p.opt.MaxRecord)
+func (rd *Reader) submitSync(c *Client, req *request) proto.Code {
+	d := jute.AliasDecoder(req.body)
+	d.Limit(rd.p.opt.MaxRecord)
 	new(proto.Path).Fields(&d)
 	if d.Err() != nil {
 		return proto.ErrMarshalling
 	}
-	r.awaitQueueRoom(c)
-	s := newRead(q)
+	rd.awaitQueueRoom(c)
+	s := newRead(req)
 	s.client = c
 	s.pending = true
-	r.writes = append(r.writes, s)
-	r.Propose()
+	rd.writes = append(rd.writes, s)
+	rd.SubmitWrites()
 	return proto.OK
 }
 
@@ -214,55 +214,55 @@ func (r *Reader) sync(c *Client, q *call) proto.Code {
 // That is longer than a slow flush, and shorter than the time between two pings.
 func (c *Client) overtakeAfter() time.Duration { return max(time.Second, c.timeout()/10) }
 
-// read answers a request that needs no transaction: now if its session has nothing
+// respondInOrder answers a request that needs no transaction: now if its session has nothing
 // pending, and otherwise in its turn.
-func (r *Reader) read(c *Client, q *call) {
-	r.Propose()
-	switch paused := r.p.paused.Load(); {
+func (rd *Reader) respondInOrder(c *Client, req *request) {
+	rd.SubmitWrites()
+	switch paused := rd.p.paused.Load(); {
 	case c.reader.gone:
 	case !paused && c.queue.length.Load() == 0:
-		r.answerNow(c, q)
-	case q.row.kind == kindPing && (paused || c.queue.stuck(q.received-c.overtakeAfter())):
+		rd.respondNow(c, req)
+	case req.operation.kind == kindPing && (paused || c.queue.stuck(req.received-c.overtakeAfter())):
 		// Clients know this reply by its xid, so it may overtake others. Without it they would
 		// give the server up. It takes no view, because the tree may be loading.
-		c.send(q, proto.Zxid(r.p.applied.Load()), proto.OK, nil, r.p.now())
+		c.send(req, proto.Zxid(rd.p.applied.Load()), proto.OK, nil, rd.p.now())
 	default:
-		most := readsQueued
-		if r.heavy(c, q) {
-			most = 0 // so that the applier never meets it before a write
+		limit := readsQueued
+		if rd.isHeavy(c, req) {
+			limit = 0 // so that the applier never meets it before a write
 		}
-		r.viewer.close()
-		r.p.measureQueue(c)
-		q.submitted = r.p.now()
-		reads := c.enqueue(newRead(q))
-		if reads > most {
-			r.awaitQueuedReads(c, most)
+		rd.viewer.close()
+		rd.p.measureQueue(c)
+		req.submitted = rd.p.now()
+		reads := c.enqueue(newRead(req))
+		if reads > limit {
+			rd.awaitQueuedReads(c, limit)
 		}
 	}
 }
 
-// heavy reports whether a read may take long, or much memory.
-func (r *Reader) heavy(c *Client, q *call) bool {
-	path := firstPath(q.body)
-	if path == nil || q.row.paths != lookedUp || r.p.loading.Load() {
-		return q.row.slow(q.body)
+// isHeavy reports whether a read may take long, or much memory.
+func (rd *Reader) isHeavy(c *Client, req *request) bool {
+	path := firstPath(req.body)
+	if path == nil || req.operation.paths != lookedUp || rd.p.loading.Load() {
+		return req.operation.slow(req.body)
 	}
-	v := r.viewer.enter(c)
+	v := rd.viewer.enter(c)
 	n := v.Find(string(path))
 	large := n != 0 && (v.NumChildren(n) > query.LongList || v.DataLen(n) > reply.Small)
-	return large || q.row.slow(q.body)
+	return large || req.operation.slow(req.body)
 }
 
-// answerNow calls answer, and does the waiting and the long work that it asks for.
-func (r *Reader) answerNow(c *Client, q *call) {
-	var rest leftover
+// respondNow calls answer, and does the waiting and the long work that it asks for.
+func (rd *Reader) respondNow(c *Client, req *request) {
+	var work deferredWork
 	for {
-		c.answer(&r.viewer, q, &rest)
-		if rest.build != nil {
-			r.yield()
+		c.serveRead(&rd.viewer, req, &work)
+		if work.build != nil {
+			rd.yield()
 		}
-		rest.finish(c)
-		if rest.needs == 0 || !r.reserveReply(c, &rest) {
+		work.finish(c)
+		if work.needs == 0 || !rd.reserveResponse(c, &work) {
 			return
 		}
 	}

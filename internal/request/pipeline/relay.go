@@ -49,13 +49,13 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 // adrift. p.mu is held.
 func (p *Pipeline) changeRelay() {
 	for _, c := range p.clients.all() {
-		if _, forwarded := c.queue.unansweredWrite(); forwarded || !c.session.Local() {
+		if _, forwarded := c.queue.pendingWrite(); forwarded || !c.session.Local() {
 			c.drop("this observer has reconnected to an observer master, so the client must reconnect")
 		}
 	}
 	p.sessions.Each(func(s *session.Session) {
 		if s.Adrift.Load() && (s.End() || s.Fail()) {
-			p.flight.takeOpening(s.ID(), proto.OpCreateSession)
+			p.proposals.takeCreateSession(s.ID(), proto.OpCreateSession)
 			p.endSession(s)
 		}
 	})

@@ -9,8 +9,8 @@ import (
 
 // The driver of a leader calls these methods.
 
-// Asked is a learner's REQUEST.
-type Asked struct {
+// ForwardedRequest is a learner's REQUEST.
+type ForwardedRequest struct {
 	From    int64 // the learner's id
 	Session int64
 	Cxid    int32
@@ -25,48 +25,48 @@ const (
 	batchBytes  = 64 << 10
 )
 
-// Remote proposes the writes that learners have forwarded. Each becomes a transaction,
+// ProposeForwarded proposes the writes that learners have forwarded. Each becomes a transaction,
 // if only an error, because its learner waits for one. Remote copies the bodies. It
 // ignores syncs, which the consensus core answers.
-func (p *Pipeline) Remote(list []Asked) {
+func (p *Pipeline) ProposeForwarded(list []ForwardedRequest) {
 	l, ok := p.role().(*leader)
 	if !ok {
 		return
 	}
-	batch, from, size := make([]*request, 0, batchWrites), make([]member, 0, batchWrites), 0
+	batch, from, size := make([]*queuedRequest, 0, batchWrites), make([]member, 0, batchWrites), 0
 	for i := range list {
-		if q := &list[i]; q.Op != proto.OpSync {
-			r := p.decodeRemote(q)
-			batch, from, size = append(batch, r), append(from, member(q.From)), size+r.size()
+		if fwd := &list[i]; fwd.Op != proto.OpSync {
+			r := p.decodeForwarded(fwd)
+			batch, from, size = append(batch, r), append(from, member(fwd.From)), size+r.size()
 		}
 		if len(batch) == batchWrites || size > batchBytes || i == len(list)-1 {
-			p.examine(batch, 0)
-			l.submit(batch, from)
+			p.prevalidate(batch, 0)
+			l.proposeWithoutClient(batch, from)
 			batch, from, size = batch[:0], from[:0], 0
 		}
 	}
 }
 
-func (p *Pipeline) decodeRemote(q *Asked) *request {
-	ids := make([]acl.ID, len(q.IDs))
-	for i, id := range q.IDs {
+func (p *Pipeline) decodeForwarded(fwd *ForwardedRequest) *queuedRequest {
+	ids := make([]acl.ID, len(fwd.IDs))
+	for i, id := range fwd.IDs {
 		ids[i] = acl.ID{Scheme: id.Scheme, ID: id.User}
 	}
-	row := lookupAny(q.Op)
+	entry := lookupAny(fwd.Op)
 	switch {
-	case p.opt.Keeper && q.Op == proto.OpMulti: // also just after the end of the offer
-		row = keeperMulti
-	case !p.opt.Keeper && row.feature != 0:
-		row = unknown
+	case p.opt.Keeper && fwd.Op == proto.OpMulti: // also just after the end of the offer
+		entry = keeperMulti
+	case !p.opt.Keeper && entry.feature != 0:
+		entry = unknown
 	}
-	r := newWrite(&call{xid: q.Cxid, op: q.Op, row: row, body: q.Body, ids: ids}, q.Session)
+	r := newWrite(&request{xid: fwd.Cxid, op: fwd.Op, operation: entry, body: fwd.Body, ids: ids}, fwd.Session)
 	r.refusal = proto.ErrUnimplemented
-	if r.row.kind == kindWrite {
+	if r.operation.kind == kindWrite {
 		r.refusal = r.decode(&p.opt)
 	}
 	if r.refusal != proto.OK {
 		p.opt.Logger.Warn("rejected an invalid or unsupported request forwarded by a follower or observer",
-			"from", q.From, "session", proto.SessionID(q.Session), "op", q.Op, "why", r.refusal)
+			"from", fwd.From, "session", proto.SessionID(fwd.Session), "op", fwd.Op, "why", r.refusal)
 		r.write.Refusal = r.refusal
 	}
 	return r
@@ -101,18 +101,18 @@ func (p *Pipeline) TouchRemote(from int64, touches []Touch) {
 	}
 }
 
-// Passed answers Leadership.Barrier.
-func (p *Pipeline) Passed(token uint64) {
-	p.endBarrier(token, func(r *request) { r.client.synced(r) })
+// BarrierPassed answers Leadership.Barrier.
+func (p *Pipeline) BarrierPassed(token uint64) {
+	p.endBarrier(token, func(r *queuedRequest) { r.client.synced(r) })
 }
 
 // BarrierFailed answers Leadership.Barrier, and disconnects the client of the sync. If the
 // term has ended, the sync waits for the next leader instead.
 func (p *Pipeline) BarrierFailed(token uint64) {
-	p.endBarrier(token, func(r *request) { r.client.drop("its sync could not be confirmed") })
+	p.endBarrier(token, func(r *queuedRequest) { r.client.drop("its sync could not be confirmed") })
 }
 
-func (p *Pipeline) endBarrier(token uint64, then func(*request)) {
+func (p *Pipeline) endBarrier(token uint64, then func(*queuedRequest)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l, ok := p.role().(*leader); ok && l.syncs[token] != nil {

@@ -14,105 +14,105 @@ import (
 	"paddock/proto"
 )
 
-// call is a request as it was received.
-type call struct {
-	xid      int32
-	op       proto.OpCode
-	row      *operation
-	body     []byte   // what follows the header
-	ids      []acl.ID // of its client when it was received
-	received time.Duration
-	refusal  proto.Code      // if not OK, this is the answer
-	batch    *batch          // of one of Keeper's reads
-	ticket   *limiter.Ticket // nil unless a rule applies
+// request is a request as it was received.
+type request struct {
+	xid        int32
+	op         proto.OpCode
+	operation  *operation
+	body       []byte   // what follows the header
+	ids        []acl.ID // of its client when it was received
+	received   time.Duration
+	refusal    proto.Code      // if not OK, this is the answer
+	keeperRead *keeperRead     // of one of Keeper's reads
+	ticket     *limiter.Ticket // nil unless a rule applies
 
 	submitted time.Duration // when it joined its client's queue; 0 if it has not
 }
 
-// request is a call that has to wait: a write, a sync, or a read behind one of these.
+// queuedRequest is a call that has to wait: a write, a sync, or a read behind one of these.
 // While it is in a queue, the queue's mu guards the fields that change.
-type request struct {
-	call
-	client *Client          // nil for a read, a learner's request and the server's own
-	write  *prepare.Request // nil for a read or a sync
-	next   *request
-	claim  *limiter.Claim // on the memory of a write that has asked the inputBudget
-	handed time.Duration  // when a write was proposed, or given to another role
-	ending ending         // of a write that is applied
+type queuedRequest struct {
+	request
+	client    *Client          // nil for a read, a learner's request and the server's own
+	write     *prepare.Request // nil for a read or a sync
+	next      *queuedRequest
+	claim     *limiter.Claim // on the memory of a write that has asked the inputBudget
+	handedOff time.Duration  // when a write was proposed, or given to another role
+	result    responseInfo   // of a write that is applied
 
-	pending bool // it waits for its transaction, or for the leader's answer to a sync
-	dropped bool // it was taken out of its queue without an answer
-	sent    bool // a write was forwarded, or a createSession was forwarded or proposed
-	counted bool // it is part of admission.outstanding
-	weight  int  // what it counts for beyond its body, in batches and in requestQueue.writeBytes
-	large   int  // its part of admission.largeBytes
+	pending    bool // it waits for its transaction, or for the leader's answer to a sync
+	dropped    bool // it was taken out of its queue without an answer
+	sent       bool // a write was forwarded, or a createSession was forwarded or proposed
+	counted    bool // it is part of admission.outstanding
+	weight     int  // what it counts for beyond its body, in batches and in requestQueue.writeBytes
+	largeBytes int  // its part of admission.largeBytes
 
-	common int64 // its part of inputBudget.common
+	commonBytes int64 // its part of inputBudget.common
 }
 
 var (
-	writePool = sync.Pool{New: func() any { return &request{write: new(prepare.Request)} }}
-	readPool  = sync.Pool{New: func() any { return new(request) }}
+	writePool = sync.Pool{New: func() any { return &queuedRequest{write: new(prepare.Request)} }}
+	readPool  = sync.Pool{New: func() any { return new(queuedRequest) }}
 )
 
 // newWrite returns a write of a session, not decoded yet. It has its own copy of the
 // body, which the transaction will point into.
-func newWrite(q *call, session int64) *request {
-	r := writePool.Get().(*request)
-	r.call, r.pending = *q, true
-	r.body = bytes.Clone(q.body)
+func newWrite(req *request, session int64) *queuedRequest {
+	r := writePool.Get().(*queuedRequest)
+	r.request, r.pending = *req, true
+	r.body = bytes.Clone(req.body)
 	w := r.write
-	w.Op, w.Prepare, w.Session, w.Cxid, w.IDs = q.op, q.row.prepare, session, q.xid, q.ids
+	w.Op, w.Prepare, w.Session, w.Cxid, w.IDs = req.op, req.operation.prepare, session, req.xid, req.ids
 	return r
 }
 
 // newSession returns the write that creates a session.
-func newSession(id int64, timeoutMs int32, now time.Duration) *request {
-	r := newWrite(&call{op: proto.OpCreateSession, row: createSession, received: now}, id)
+func newSession(id int64, timeoutMs int32, now time.Duration) *queuedRequest {
+	r := newWrite(&request{op: proto.OpCreateSession, operation: createSession, received: now}, id)
 	r.body = binary.BigEndian.AppendUint32(nil, uint32(timeoutMs))
-	r.write.Decode(r.row.decode, r.body, len(r.body))
+	r.write.Decode(r.operation.decode, r.body, len(r.body))
 	return r
 }
 
 // newRead returns a copy of a read that outlives its frame.
-func newRead(q *call) *request {
-	if q.batch != nil { // its reader waits for it
-		return &request{call: *q}
+func newRead(req *request) *queuedRequest {
+	if req.keeperRead != nil { // its reader waits for it
+		return &queuedRequest{request: *req}
 	}
-	r := readPool.Get().(*request)
-	body := append(r.body[:0], q.body...)
-	r.call = *q
+	r := readPool.Get().(*queuedRequest)
+	body := append(r.body[:0], req.body...)
+	r.request = *req
 	r.body = body
 	return r
 }
 
 // isWrite reports whether r waits for a transaction.
-func (r *request) isWrite() bool { return r.pending && r.write != nil }
+func (r *queuedRequest) isWrite() bool { return r.pending && r.write != nil }
 
 // A long multi takes more time than its bytes say, and other clients' writes wait for those in flight.
 // So each step beyond freeSteps counts for stepBytes more.
 const freeSteps, stepBytes = 100, 256
 
 // decode reads the record of a write.
-func (r *request) decode(o *Options) proto.Code {
-	code := r.write.Decode(r.row.decode, r.body, o.MaxRecord)
+func (r *queuedRequest) decode(o *Options) proto.Code {
+	code := r.write.Decode(r.operation.decode, r.body, o.MaxRecord)
 	r.weight = r.write.Weight(o.MaxRequest) + stepBytes*max(0, len(r.write.Steps)-freeSteps)
 	return code
 }
 
 // size returns the bytes that a write or a sync counts for.
-func (r *request) size() int { return len(r.body) + r.weight }
+func (r *queuedRequest) size() int { return len(r.body) + r.weight }
 
 // free recycles an answered request.
-func (r *request) free() {
+func (r *queuedRequest) free() {
 	switch {
 	case r.write != nil:
 		r.write.Reset()
-		*r = request{write: r.write}
+		*r = queuedRequest{write: r.write}
 		writePool.Put(r)
-	case r.batch != nil: // its reader still uses the body
-	case r.row.kind != kindSync && cap(r.body) <= 512: // a role may still refer to a sync
-		*r = request{call: call{body: r.body}}
+	case r.keeperRead != nil: // its reader still uses the body
+	case r.operation.kind != kindSync && cap(r.body) <= 512: // a role may still refer to a sync
+		*r = queuedRequest{request: request{body: r.body}}
 		readPool.Put(r)
 	}
 }
@@ -125,9 +125,9 @@ func succeeded(t *proto.Txn) bool {
 	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }
 
-// admitted reports whether the leader took the write t from the owner of its session, whether or
+// acceptedFromOwner reports whether the leader took the write t from the owner of its session, whether or
 // not it then failed. ErrBadArguments may stand for a late write: see Relay.
-func admitted(t *proto.Txn) bool {
+func acceptedFromOwner(t *proto.Txn) bool {
 	code := proto.OK
 	switch body := t.Body.(type) {
 	case *proto.ErrorTxn:

@@ -39,7 +39,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	defer p.mu.Unlock()
 	const why = "the server's data was replaced"
 	for _, c := range p.clients.all() {
-		switch writes, _ := c.queue.unansweredWrite(); {
+		switch writes, _ := c.queue.pendingWrite(); {
 		case writes:
 			c.drop("the outcome of a pending write is unknown: " + why)
 		case last > before && !c.session.Local():
@@ -50,12 +50,12 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 			c.drop("the client has seen zxids after this server's last zxid " + last.String() + ": " + why)
 		}
 	}
-	p.refuseOpening(why, wasSent)
+	p.refuseNewSessions(why, wasSent)
 	p.forgetProposals()
 	p.resetSessions(0)
 	// An upgrade that was sent has made its session global by now, or the session may have
 	// ended since.
-	for _, r := range p.flight.openings(true, wasSent) {
+	for _, r := range p.proposals.createSessions(true, wasSent) {
 		if s := p.sessions.Get(r.write.Session); s != nil && s.Fail() {
 			p.endSession(s)
 		}
@@ -68,6 +68,6 @@ func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
 	v := p.tree.View(0)
 	defer v.Close()
 	p.applied.Store(int64(v.Zxid()))
-	p.comparison.reset(Digest{v.Zxid(), v.Digest()}, p.tree.Shows(), fuzzy)
+	p.digests.reset(Digest{v.Zxid(), v.Digest()}, p.tree.Shows(), fuzzy)
 	return v.Zxid()
 }

@@ -9,24 +9,24 @@ import "slices"
 // an answer could still happen after its client has looked for it. Until then the resume
 // owns the session. All functions here are called with p.mu held.
 
-func (p *Pipeline) beginResume(u *resume) {
-	if s := p.sessions.Get(u.c.hello.SessionID); s != nil {
-		s.SetOwner(u)
+func (p *Pipeline) beginResume(res *resume) {
+	if s := p.sessions.Get(res.c.connectRequest.SessionID); s != nil {
+		s.SetOwner(res)
 	}
 	p.resumesMu.Lock()
 	defer p.resumesMu.Unlock()
-	p.resumes = append(p.resumes, u)
+	p.resumes = append(p.resumes, res)
 }
 
 // endResume forgets a resume without answering it.
-func (p *Pipeline) endResume(u *resume) {
-	u.done = true
-	if s := p.sessions.Get(u.c.hello.SessionID); s != nil {
-		s.Release(u)
+func (p *Pipeline) endResume(res *resume) {
+	res.done = true
+	if s := p.sessions.Get(res.c.connectRequest.SessionID); s != nil {
+		s.Release(res)
 	}
 	p.resumesMu.Lock()
 	defer p.resumesMu.Unlock()
-	i := slices.Index(p.resumes, u)
+	i := slices.Index(p.resumes, res)
 	p.resumes = slices.Delete(p.resumes, i, i+1)
 }
 
@@ -34,9 +34,9 @@ const whySuperseded = "another connection has resumed its session meanwhile"
 
 // supersedeResumes marks the waiting handshakes of a session, whose client has given them up for a later one.
 func (p *Pipeline) supersedeResumes(sessionID int64) {
-	for _, u := range p.resumes {
-		if u.c.hello.SessionID == sessionID {
-			u.superseded = true
+	for _, res := range p.resumes {
+		if res.c.connectRequest.SessionID == sessionID {
+			res.superseded = true
 		}
 	}
 }
@@ -45,47 +45,47 @@ func (p *Pipeline) supersedeResumes(sessionID int64) {
 // It refuses a superseded handshake, which would take the session from the connection that its client uses now.
 func (p *Pipeline) endResumes() (list []*Client) {
 	for len(p.resumes) > 0 {
-		u := p.resumes[0]
-		p.endResume(u)
-		if u.superseded {
-			u.c.refuse(whySuperseded)
+		res := p.resumes[0]
+		p.endResume(res)
+		if res.superseded {
+			res.c.refuse(whySuperseded)
 			continue
 		}
-		list = append(list, u.c)
+		list = append(list, res.c)
 	}
 	return list
 }
 
 // tryResume answers a resume unless it still has to wait.
-func (p *Pipeline) tryResume(u *resume) {
-	if u.done || !u.valid || !u.synced {
+func (p *Pipeline) tryResume(res *resume) {
+	if res.done || !res.valid || !res.synced {
 		return
 	}
-	s := p.sessions.Get(u.c.hello.SessionID)
+	s := p.sessions.Get(res.c.connectRequest.SessionID)
 	if s == nil || s.Ended() {
-		p.resumeExpired(u)
+		p.resumeExpired(res)
 		return
 	}
 	// A learner may not have known the session when a later handshake for it arrived.
-	superseded := u.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, u)+1:], func(later *resume) bool {
-		return later.c.hello.SessionID == s.ID()
+	superseded := res.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, res)+1:], func(later *resume) bool {
+		return later.c.connectRequest.SessionID == s.ID()
 	})
-	p.endResume(u)
+	p.endResume(res)
 	if superseded || s.Owner() != nil {
-		u.c.refuse(whySuperseded)
+		res.c.refuse(whySuperseded)
 		return
 	}
 	now := p.now()
-	if u.c.lapsed(s, now) || (p.leases.isolated() && now >= u.c.leaveAt(s)) {
+	if res.c.leaseExpired(s, now) || (p.leases.isolated() && now >= res.c.disconnectAt(s)) {
 		s.Claim(member(p.opt.ServerID)) // as in keepSession
-		u.c.refuse(whyLapsed)
+		res.c.refuse(whyLeaseExpired)
 		return
 	}
-	p.accept(u.c, s, nil)
+	p.accept(res.c, s, nil)
 }
 
-func (p *Pipeline) resumeExpired(u *resume) {
-	p.endResume(u)
-	u.c.sendExpired()
-	u.c.refuse("")
+func (p *Pipeline) resumeExpired(res *resume) {
+	p.endResume(res)
+	res.c.sendExpired()
+	res.c.refuse("")
 }

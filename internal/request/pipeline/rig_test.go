@@ -157,7 +157,7 @@ func (w *peer) Flush() {
 func (w *peer) Hangup(string) { w.hung = true }
 func (w *peer) Last(string)   { w.hung = true }
 func (w *peer) Alive() bool   { return true }
-func (w *peer) Proposed()     {}
+func (w *peer) Submitted()    {}
 func (w *peer) Yield()        { w.yields.Add(1) }
 
 func (w *peer) Silence(time.Duration) time.Duration { return 0 }
@@ -173,7 +173,7 @@ func (w *peer) send(op proto.OpCode, rec jute.Record) int32 {
 	return w.xid
 }
 
-func (w *peer) end() { w.reader.Propose() }
+func (w *peer) end() { w.reader.SubmitWrites() }
 
 // ask sends one write and returns its answer, with everything before it
 // committed.

@@ -63,10 +63,10 @@ func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, 
 	l := newLeader(p, ship, epoch)
 	l.endsSessions = endsSessions
 	l.barrier, l.lastZxid = ship.Barrier, epoch|math.MaxUint32
-	p.become(l, grace, func() {
+	p.changeRole(l, grace, func() {
 		if p.opt.LeaderAlone {
 			p.dropAll(whyLeaderAlone)
-			p.refuseOpening(whyLeaderAlone, anyRequest)
+			p.refuseNewSessions(whyLeaderAlone, anyRequest)
 		}
 		p.leases.beginLead(int64(epoch.Epoch()), p.clients.all())
 		p.epoch = epoch
@@ -77,7 +77,7 @@ func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, 
 // Learn makes the server a learner of the leader of epoch. That leader's history of
 // earlier epochs must be committed. relayed says that up leads to an observer master.
 func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
-	p.become(&learner{p: p, up: up}, 0, func() {
+	p.changeRole(&learner{p: p, up: up}, 0, func() {
 		if p.epoch == epoch && (relayed || p.relayed) {
 			p.changeRelay()
 		}
@@ -85,11 +85,11 @@ func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
 		if p.epoch == epoch {
 			const why = "the connection to the leader broke while it had a request in flight"
 			for _, c := range p.clients.all() {
-				if _, forwarded := c.queue.unansweredWrite(); forwarded {
+				if _, forwarded := c.queue.pendingWrite(); forwarded {
 					c.drop(why)
 				}
 			}
-			p.refuseOpening(why, wasSent)
+			p.refuseNewSessions(why, wasSent)
 		}
 		p.epoch = epoch
 	})
@@ -97,10 +97,10 @@ func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
 
 // ReadOnly disconnects all clients and makes the server read-only.
 func (p *Pipeline) ReadOnly() {
-	p.become(readOnly{leaderless{p}}, 0, func() {
+	p.changeRole(readOnly{leaderless{p}}, 0, func() {
 		const why = "the server has no quorum and is read-only now"
 		p.dropAll(why)
-		p.refuseOpening(why, anyRequest)
+		p.refuseNewSessions(why, anyRequest)
 	})
 }
 
@@ -110,20 +110,20 @@ func (p *Pipeline) Disconnect(why string) {
 	defer p.mu.Unlock()
 	p.pause()
 	p.dropAll(why)
-	p.refuseOpening(why, anyRequest)
+	p.refuseNewSessions(why, anyRequest)
 }
 
-// become changes the role, and hands all that has waited to the new one. It calls between
+// changeRole changes the role, and hands all that has waited to the new one. It calls between
 // under p.mu when the old role has ended. grace is as for Lead.
-func (p *Pipeline) become(next role, grace time.Duration, between func()) {
+func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 	defer next.flush()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	handshakes := p.pause().handshakes
 	between()
-	p.comparison.beginRole(next, p.tree.Shows())
-	if p.comparison.Shut() {
-		p.dropAll(whyDiffers)
+	p.digests.beginRole(next, p.tree.Shows())
+	if p.digests.RefusesClients() {
+		p.dropAll(whyDigestMismatch)
 	}
 	p.forgetProposals()
 	p.resetSessions(grace)
@@ -133,7 +133,7 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 		l.endAllSessions()
 	}
 
-	again := p.flight.openings(false, anyRequest) // an upgrade goes before the write that needs it
+	again := p.proposals.createSessions(false, anyRequest) // an upgrade goes before the write that needs it
 	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {
 			c.drop("")
@@ -163,29 +163,29 @@ func (p *Pipeline) become(next role, grace time.Duration, between func()) {
 // forgetProposals forgets this server's proposals that were not committed. Those that a
 // client waits for are still in its queue, or in flight.opening. p.mu is held.
 func (p *Pipeline) forgetProposals() {
-	for _, r := range p.flight.takeAll() {
+	for _, r := range p.proposals.takeAll() {
 		if r.client == nil {
 			p.admission.uncount(r)
 		} else if r.client.detached.Load() {
 			r.client.clearQueue()
 		}
 	}
-	p.refuseOpening("", func(r *request) bool { return r.client.detached.Load() })
+	p.refuseNewSessions("", func(r *queuedRequest) bool { return r.client.detached.Load() })
 }
 
-// Match returns the result of the last comparison, and disconnects the clients if it is bad. ok is
+// EnforceDigest returns the result of the last comparison, and disconnects the clients if it is bad. ok is
 // false during an election. The applier calls it after Commit, Learn, Lead and Comparison.Guard.
-func (p *Pipeline) Match() (_ Match, ok bool) {
-	p.comparison.publish(p.tree.Shows())
+func (p *Pipeline) EnforceDigest() (_ DigestResult, ok bool) {
+	p.digests.publish(p.tree.Shows())
 	if p.paused.Load() {
-		return Match{}, false
+		return DigestResult{}, false
 	}
-	if p.comparison.Shut() {
+	if p.digests.RefusesClients() {
 		p.mu.Lock()
-		p.dropAll(whyDiffers)
+		p.dropAll(whyDigestMismatch)
 		p.mu.Unlock()
 	}
-	return p.comparison.match(p.epoch), true
+	return p.digests.result(p.epoch), true
 }
 
 // Isolated disconnects the clients that should look for another server, while their
@@ -193,7 +193,7 @@ func (p *Pipeline) Match() (_ Match, ok bool) {
 func (p *Pipeline) Isolated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.leases.Unheard() == 0 {
+	if p.leases.UntilIsolated() == 0 {
 		p.role().isolated(p.leases.last())
 	}
 }

@@ -34,26 +34,26 @@ func (s *shared) Unmatched(rule limit.Rule) bool {
 	return v.Find(rule.Who.ID) == 0
 }
 
-// screen returns why a rule refuses a handshake, or "".
-func (p *Pipeline) screen(c *Client) (why string) {
+// checkConnectionRules returns why a rule refuses a handshake, or "".
+func (p *Pipeline) checkConnectionRules(c *Client) (why string) {
 	ids := c.IDs()
 	if p.opt.ACL.HasSuperLogin() { // any client may still prove to be the super user
 		ids = nil
 	}
 	var earlier limiter.Refusal
-	if s := p.sessions.Get(c.hello.SessionID); s != nil {
+	if s := p.sessions.Get(c.connectRequest.SessionID); s != nil {
 		earlier, _ = s.Refused.Load().(limiter.Refusal)
 	}
-	refusal := p.admission.rules.Screen(c.hello.SessionID, ids, earlier)
+	refusal := p.admission.rules.Screen(c.connectRequest.SessionID, ids, earlier)
 	if !refusal.Refuses() {
 		return ""
 	}
 	p.admission.rules.CountRefusal(refusal)
 	c.RecordRefusal(usage.ConnectionLimit, "limit."+refusal.Rule)
-	return whyNoPlace(refusal)
+	return whyOverLimit(refusal)
 }
 
-func whyNoPlace(r limiter.Refusal) string { return "limit." + r.Rule + " allows no more connections" }
+func whyOverLimit(r limiter.Refusal) string { return "limit." + r.Rule + " allows no more connections" }
 
 // evict disconnects a client for which a rule has no place. Its session remembers that. A handshake
 // renews a session before the client says who it is, so a client that is shut out would otherwise
@@ -63,7 +63,7 @@ func (c *Client) evict(r limiter.Refusal) {
 	c.srv.admission.rules.CountRefusal(r)
 	c.RecordRefusal(usage.ConnectionLimit, "limit."+r.Rule)
 	c.revoked.Store(true)
-	c.link.Hangup(whyNoPlace(r))
+	c.link.Hangup(whyOverLimit(r))
 }
 
 // endUnusedSession ends the session that a closed connection has opened, if a rule has refused the client before its
@@ -72,7 +72,7 @@ func (c *Client) evict(r limiter.Refusal) {
 func (p *Pipeline) endUnusedSession(c *Client) {
 	m := c.admission.rules.Match()
 	refused := m != nil && m.Refusal.Refuses()
-	unused := c.hello.SessionID == 0 && !c.admission.admitted.Load() && c.session.Owner() == c
+	unused := c.connectRequest.SessionID == 0 && !c.admission.admitted.Load() && c.session.Owner() == c
 	crowded := p.memory.Policy().Crowded(p.memory.Use())
 	if !refused || !unused || !crowded || p.loading.Load() {
 		return
@@ -86,27 +86,27 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 }
 
 // newTicket returns the ticket with which a request passes the rates of the rules, or nil if none applies.
-func (q *call) newTicket(m *limiter.Match, maxRecord int) *limiter.Ticket {
-	kind := q.row.kind
+func (req *request) newTicket(m *limiter.Match, maxRecord int) *limiter.Ticket {
+	kind := req.operation.kind
 	if m == nil || kind == kindPing || kind == kindSetWatches || kind == kindUnknown {
 		return nil
 	}
 	return m.Ticket(limiter.Request{
-		Paths:   q.appendPaths(make([]string, 0, 8), maxRecord),
+		Paths:   req.appendPaths(make([]string, 0, 8), maxRecord),
 		Write:   kind == kindWrite,
-		Deletes: q.onlyDeletes(maxRecord),
-		Bytes:   4 + headerLen + len(q.body),
+		Deletes: req.onlyDeletes(maxRecord),
+		Bytes:   4 + headerLen + len(req.body),
 	})
 }
 
 // onlyDeletes reports whether a request deletes znodes or fails. A multi may also have checks.
-func (q *call) onlyDeletes(maxRecord int) bool {
+func (req *request) onlyDeletes(maxRecord int) bool {
 	isDelete := func(op proto.OpCode) bool { return op == proto.OpDelete || op == proto.OpRemoveRecursive }
-	if q.op != proto.OpMulti {
-		return isDelete(q.op)
+	if req.op != proto.OpMulti {
+		return isDelete(req.op)
 	}
 	var deletes, others bool
-	d := jute.AliasDecoder(q.body)
+	d := jute.AliasDecoder(req.body)
 	d.Limit(maxRecord)
 	eachStep(&d, false, lookupKeeper, func(_ *operation, s *prepare.Step) {
 		if isDelete(s.Op) {

@@ -21,7 +21,7 @@ func TestHeldClientHearsNothingAfterItsLease(t *testing.T) {
 			o.Rules = []limit.Rule{{Name: "app", Who: acl.ID{Scheme: limit.Path, ID: "/"}, Bytes: 1, Connections: limit.Unlimited}}
 		})
 		w := r.connect()
-		r.p.Leases().Set(Lease{})
+		r.p.Leases().Set(LeaderContact{})
 		read := get("/", false)
 		w.send(read.op, read.rec) // a debt of more than a minute
 		w.read()

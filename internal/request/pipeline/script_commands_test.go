@@ -85,7 +85,7 @@ func (s *scenario) runClient(c *command) bool {
 	case c.is("_ stalls after reading : ..."):
 		s.client(c.arg[0]).serve(parse(c.arg[1]))
 	case c.is("_ continues"):
-		s.client(c.arg[0]).reader.Propose()
+		s.client(c.arg[0]).reader.SubmitWrites()
 	case c.is("_ closes"):
 		s.client(c.arg[0]).close()
 	case c.is("_ gives up"):
@@ -187,31 +187,31 @@ func (s *scenario) runServer(c *command) bool {
 		s.grace = subject().p.Now() + duration(c.arg[1])
 		s.elect(subject())
 	case c.is("_ hears a quorum"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) { k.Heard, k.Received = now, now })
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) { k.Heard, k.Received = now, now })
 	case c.is("_ hears a leader that last heard it _ ago"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) { k.Heard, k.Received = now, now-duration(c.arg[1]) })
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) { k.Heard, k.Received = now, now-duration(c.arg[1]) })
 	case c.is("_ hears a quorum after a silence of _"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) {
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
 			k.Heard, k.Respite = now, 2*tick
 			k.Paused += duration(c.arg[1])
 		})
 	case c.is("_ hears a quorum that may have paused in the last _"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) {
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
 			k.Heard = now
 			k.Unsettled = duration(c.arg[1])
 		})
 	case c.is("_ hears that a quorum has no leader"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) {
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
 			k.VouchedSince = k.Heard
 			k.Heard, k.Vouched, k.Respite = now, now, 2*tick
 		})
 	case c.is("_ hears of a pause of _"):
-		subject().hear(func(k *pipeline.Lease, now time.Duration) {
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
 			k.VouchedSince = now - duration(c.arg[1])
 			k.Heard, k.Vouched, k.Respite = now, now, 2*tick
 		})
 	case c.is("_ is of no use"):
-		subject().hear(func(k *pipeline.Lease, _ time.Duration) { k.Away = true })
+		subject().hear(func(k *pipeline.LeaderContact, _ time.Duration) { k.Away = true })
 		subject().p.Isolated()
 	case c.is("_ checks its clients"):
 		subject().p.Isolated()
@@ -234,7 +234,7 @@ func (s *scenario) runPeer(c *command) bool {
 	switch {
 	case c.is("_ forwards for _ : ..."):
 		q := parse(c.arg[2])
-		s.leader.p.Remote([]pipeline.Asked{{From: number(c.arg[0]), Session: s.sessionID(c.arg[1]), Cxid: 1, Op: q.op, Body: q.body}})
+		s.leader.p.ProposeForwarded([]pipeline.ForwardedRequest{{From: number(c.arg[0]), Session: s.sessionID(c.arg[1]), Cxid: 1, Op: q.op, Body: q.body}})
 	case c.is("_ revalidates _"):
 		s.printf("valid: %t", s.leader.p.RevalidateRemote(number(c.arg[0]), s.sessionID(c.arg[1]), 30000))
 	case c.is("_ reports _ as active"):

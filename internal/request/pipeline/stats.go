@@ -46,8 +46,8 @@ func (c *Client) ResetStats() {
 	c.out.ResetStats(reply.Connection)
 }
 
-// Word records that the connection has sent a four-letter word instead of a handshake.
-func (c *Client) Word() {
+// RecordWord records that the connection has sent a four-letter word instead of a handshake.
+func (c *Client) RecordWord() {
 	c.stats.word.Store(true)
 	c.stats.received.Add(1)
 }
@@ -82,8 +82,8 @@ func (p *Pipeline) ResetTotals() { p.clients.resetTotals() }
 // Leases returns the leases of the clients.
 func (p *Pipeline) Leases() *Leases { return &p.leases }
 
-// Comparison returns the comparison of the tree with the leader's.
-func (p *Pipeline) Comparison() *Comparison { return &p.comparison }
+// DigestChecker returns the comparison of the tree with the leader's.
+func (p *Pipeline) DigestChecker() *DigestChecker { return &p.digests }
 
 // Started returns the time from which the deadlines of sessions count.
 func (p *Pipeline) Started() time.Time { return p.started }

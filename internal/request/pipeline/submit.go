@@ -7,10 +7,10 @@ import (
 	"paddock/proto"
 )
 
-// examine does the part of preparing that needs no order, if this server leads. p.mu is not held, so
+// prevalidate does the part of preparing that needs no order, if this server leads. p.mu is not held, so
 // several readers can do it at once. It is only a head start: the role may change before submit.
 // slot is that of the tree's lock.
-func (p *Pipeline) examine(list []*request, slot uint32) {
+func (p *Pipeline) prevalidate(list []*queuedRequest, slot uint32) {
 	_, leads := p.role().(*leader)
 	if !leads || p.loading.Load() || p.closed.Load() {
 		return
@@ -27,7 +27,7 @@ func (p *Pipeline) examine(list []*request, slot uint32) {
 
 // submit puts writes and syncs of clients into their queues and hands them to the role.
 // It reports false, and does nothing, if the server is shutting down.
-func (p *Pipeline) submit(list []*request) bool {
+func (p *Pipeline) submit(list []*queuedRequest) bool {
 	p.mu.Lock()
 	if p.closed.Load() {
 		p.mu.Unlock()
@@ -43,19 +43,19 @@ func (p *Pipeline) submit(list []*request) bool {
 			continue
 		}
 		if r.write != nil {
-			r.refusal = role.screen(r)
+			r.refusal = role.precheck(r)
 		}
 		if r.refusal != proto.OK {
 			p.admission.uncount(r)
 			r.pending = false
 		} else {
-			if p.opt.LocalUpgrades && r.write != nil && r.write.Ephemeral() && c.session.Raise() {
+			if p.opt.LocalUpgrades && r.write != nil && r.write.Ephemeral() && c.session.BeginUpgrade() {
 				batch = append(batch, p.upgrade(c.session))
 			}
 			r.counted = true
 			counted++
-			r.common = r.commonCost()
-			common += r.common
+			r.commonBytes = r.commonCost()
+			common += r.commonBytes
 			batch = append(batch, r)
 		}
 		c.enqueue(r)
@@ -78,15 +78,15 @@ func (p *Pipeline) submit(list []*request) bool {
 // transaction, and only its own server knows it. It may not own an ephemeral znode, which
 // would stay for ever if that server failed. So the upgrade goes before the first such
 // create. Each new leader gets it first, until it is committed.
-func (p *Pipeline) upgrade(s *session.Session) *request {
+func (p *Pipeline) upgrade(s *session.Session) *queuedRequest {
 	r := newSession(s.ID(), s.Timeout(), p.now())
-	p.flight.addOpening(r)
+	p.proposals.addCreateSession(r)
 	return r
 }
 
 // forbidden returns the error of a write that this server's tree forbids, if EagerACL is
 // set. It does not judge a write behind an unanswered request, which may change the ACLs.
-func (p *Pipeline) forbidden(r *request) proto.Code {
+func (p *Pipeline) forbidden(r *queuedRequest) proto.Code {
 	if !p.opt.EagerACL || r.client.queue.length.Load() > 0 {
 		return proto.OK
 	}
@@ -96,7 +96,7 @@ func (p *Pipeline) forbidden(r *request) proto.Code {
 }
 
 // unforwardable returns the error of a write that another server must not see.
-func (p *Pipeline) unforwardable(r *request) proto.Code {
+func (p *Pipeline) unforwardable(r *queuedRequest) proto.Code {
 	// Only the leader can say at which step a multi fails.
 	if r.op != proto.OpMulti && !p.opt.LocalUpgrades && r.write.Ephemeral() && r.client.session.Local() {
 		return proto.ErrEphemeralOnLocal

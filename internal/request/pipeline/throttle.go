@@ -16,27 +16,27 @@ type TokenBucket struct {
 	FreezeTime                 time.Duration // between changes of the drop probability; <= 0 is off
 	Increase, Decrease, Margin float64
 
-	mu     sync.Mutex
-	tokens int
-	filled time.Time
-	drop   float64 // probability
-	froze  time.Time
+	mu       sync.Mutex
+	tokens   int
+	filled   time.Time
+	drop     float64 // probability
+	adjusted time.Time
 }
 
 // take pays for one connection, and reports false if it must be dropped. luck is a
 // random number from 0 to 1.
-func (t *TokenBucket) take(renew bool, now time.Time, luck float64) bool {
+func (t *TokenBucket) take(renew bool, now time.Time, random float64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.filled.IsZero() {
-		t.tokens, t.filled, t.froze = t.Capacity, now, now
+		t.tokens, t.filled, t.adjusted = t.Capacity, now, now
 	}
 	if n := int(now.Sub(t.filled) / max(t.FillTime, time.Microsecond)); n > 0 {
 		t.tokens = min(t.Capacity, t.tokens+min(n, t.Capacity+1)*t.FillCount)
 		t.filled = t.filled.Add(time.Duration(n) * max(t.FillTime, time.Microsecond))
 	}
-	if t.FreezeTime > 0 && now.Sub(t.froze) >= t.FreezeTime {
-		t.froze = now
+	if t.FreezeTime > 0 && now.Sub(t.adjusted) >= t.FreezeTime {
+		t.adjusted = now
 		switch missing := float64(t.Capacity - t.tokens); {
 		case t.tokens <= 0:
 			t.drop = min(1, t.drop+t.Increase)
@@ -44,7 +44,7 @@ func (t *TokenBucket) take(renew bool, now time.Time, luck float64) bool {
 			t.drop = max(0, t.drop-t.Decrease)
 		}
 	}
-	if t.drop > 0 && luck < t.drop {
+	if t.drop > 0 && random < t.drop {
 		return false
 	}
 	cost := t.NewCost

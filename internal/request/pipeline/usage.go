@@ -18,18 +18,18 @@ import (
 func (s *shared) Usage() usage.Report {
 	s.usageMu.Lock()
 	defer s.usageMu.Unlock()
-	s.lastLook = s.now()
+	s.usageReadAt = s.now()
 	if s.recorder.Load() == nil {
-		s.recorder.Store(usage.NewRecorder(s.lastLook))
+		s.recorder.Store(usage.NewRecorder(s.usageReadAt))
 		s.opt.Scheduler.AfterFunc(usage.Period, s.rotateUsage)
 	}
-	return s.recorder.Load().Report(s.lastLook)
+	return s.recorder.Load().Report(s.usageReadAt)
 }
 
 func (s *shared) rotateUsage() {
 	s.usageMu.Lock()
 	defer s.usageMu.Unlock()
-	if s.now()-s.lastLook >= usage.Linger || s.closed.Load() {
+	if s.now()-s.usageReadAt >= usage.Linger || s.closed.Load() {
 		s.recorder.Store(nil)
 		return
 	}
@@ -46,22 +46,22 @@ func (s *shared) Public(list []proto.ACL) bool {
 // sampledPaths bounds the time for which a large batch locks the recorder. Other clients' requests wait meanwhile.
 const sampledPaths = 1 << 16
 
-func (c *Client) sample(r *usage.Recorder, weight int64, q *call, out int) {
-	s := usage.Sample{Weight: weight, Op: q.op, Session: c.session.ID(), Peer: c.Peer,
-		In: 4 + headerLen + len(q.body), Out: out, Received: q.received, Sent: c.srv.now()}
-	if q.row == unknown {
+func (c *Client) sample(r *usage.Recorder, weight int64, req *request, out int) {
+	s := usage.Sample{Weight: weight, Op: req.op, Session: c.session.ID(), Peer: c.Peer,
+		In: 4 + headerLen + len(req.body), Out: out, Received: req.received, Sent: c.srv.now()}
+	if req.operation == unknown {
 		s.Op = proto.OpError
 	}
-	paths := q.appendPaths(make([]string, 0, 8), c.srv.opt.MaxRecord)
+	paths := req.appendPaths(make([]string, 0, 8), c.srv.opt.MaxRecord)
 	r.Add(&s, paths[:min(len(paths), sampledPaths)]...)
 }
 
-// recordHello counts a handshake that has created a session.
-func (c *Client) recordHello(h *reply.Header, out int) {
+// recordHandshake counts a handshake that has created a session.
+func (c *Client) recordHandshake(h *reply.Header, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
 		body := make([]byte, 45-headerLen) // only its size counts: that of the usual ConnectRequest
 		if weight := r.Draw(len(body)+out, rand.Uint64()); weight > 0 {
-			c.sample(r, weight, &call{op: proto.OpCreateSession, row: createSession, body: body, received: h.Received}, out)
+			c.sample(r, weight, &request{op: proto.OpCreateSession, operation: createSession, body: body, received: h.Received}, out)
 		}
 	}
 }

@@ -123,8 +123,8 @@ func TestLargeWritesLeaveAGap(t *testing.T) {
 }
 
 func TestTurnIgnoresLaterRequests(t *testing.T) {
-	var g gauge
-	g.fallen.L = &g.mu
+	var g inflightCounter
+	g.decreased.L = &g.mu
 	g.n.Add(2)
 	var done atomic.Bool
 	go func() {
@@ -173,7 +173,7 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 			if n := w.c.Waiting(); n != tc.most {
 				t.Errorf("%d requests are queued, want %d", n, tc.most)
 			}
-			r.p.become(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
+			r.p.changeRole(newLeader(r.p, r, r.p.adoptTree(false)), 0, func() {})
 			testutil.Await(t, "all replies", func() bool { r.commitAll(); return done() && len(w.read()) == sent && w.c.Waiting() == 0 })
 			if n := w.c.queue.writeBytes.Load(); n != 0 {
 				t.Errorf("%d bytes are still counted", n)
@@ -203,8 +203,8 @@ func TestNoLargeRepliesForBrokenConnection(t *testing.T) {
 	w.c.out.Discard()
 	for _, op := range []proto.OpCode{proto.OpGetData, proto.OpGetChildren} {
 		var v viewer
-		var rest leftover
-		w.c.answer(&v, &call{op: op, row: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, &rest)
+		var rest deferredWork
+		w.c.serveRead(&v, &request{op: op, operation: lookup(op), body: frameOf(1, op, get("/a", false).rec)[headerLen:]}, &rest)
 		if v.close(); rest.needs > 0 || rest.build != nil {
 			t.Errorf("the reply to %v is built", op)
 		}

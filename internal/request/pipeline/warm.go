@@ -27,7 +27,7 @@ func (c *Client) warm(v *viewer, frames []byte) {
 		if len(frame) < headerLen {
 			break
 		}
-		if path, row := firstPath(frame[headerLen:]), lookup(opOf(frame)); path != nil && row.paths == lookedUp && row.kind == kindRead {
+		if path, entry := firstPath(frame[headerLen:]), lookup(opOf(frame)); path != nil && entry.paths == lookedUp && entry.kind == kindRead {
 			paths = append(paths, path)
 		}
 	}
@@ -44,7 +44,7 @@ func (c *Client) warm(v *viewer, frames []byte) {
 }
 
 // warmWrites prefetches the znodes of writes that are about to be prepared.
-func warmWrites(v tree.View, batch []*request) {
+func warmWrites(v tree.View, batch []*queuedRequest) {
 	w := v.Warmer()
 	for _, r := range batch {
 		if r.write != nil && len(r.write.Steps) <= prepare.WarmSteps {
@@ -56,7 +56,7 @@ func warmWrites(v tree.View, batch []*request) {
 
 // warmChanges prefetches the znodes of other servers' transactions that are about to be applied. Those
 // of this server's own were fetched for the preparer a moment ago.
-func warmChanges(v tree.View, items []item) {
+func warmChanges(v tree.View, items []committedTxn) {
 	w := v.Warmer()
 	for i := range items {
 		t := &items[i].txn

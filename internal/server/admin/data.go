@@ -63,7 +63,7 @@ func (a *Admin) digests() answer {
 	if !a.Serving() {
 		return word(ErrNotServing.Error()) // Apache's server omits the newline here
 	}
-	return digestList(a.src.Pipeline.Comparison().Recorded())
+	return digestList(a.src.Pipeline.DigestChecker().Recorded())
 }
 
 func (l digestList) appendText(b []byte) []byte {

@@ -33,7 +33,7 @@ func (a *Admin) diagnostics() answer {
 		}
 		if h.Serving {
 			d.Role, d.Epoch = h.Mode, h.Epoch
-			d.ComparedAt, d.Differed = a.src.Pipeline.Comparison().Last()
+			d.ComparedAt, d.Differed = a.src.Pipeline.DigestChecker().Last()
 		}
 	}
 	if a.hasTree() {

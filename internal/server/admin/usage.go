@@ -51,13 +51,13 @@ func (a *Admin) usage(named bool) usage.Report {
 func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 	account := a.src.Pipeline.Memory()
 	limit := account.Policy().Limit
-	add := func(h usage.Holder, held pipeline.Held) {
+	add := func(h usage.Holder, held pipeline.MemoryUse) {
 		h.Bytes, h.Grown = held.Bytes, held.Grown
 		h.Percent = 100 * usage.Value(h.Bytes) / usage.Value(limit) // unknown without a limit
 		list = append(list, h)
 	}
 	server := usage.Holder{Kind: usage.AllData, MemoryStatus: a.src.Pipeline.MemoryStatus()}
-	add(server, pipeline.Held{Bytes: account.Use().Total()})
+	add(server, pipeline.MemoryUse{Bytes: account.Use().Total()})
 	for _, z := range account.TopZnodes(usage.Listed) {
 		h := usage.Holder{Kind: usage.Znodes, Name: z.Path, GrownAt: z.GrownAt}
 		if !named {
@@ -66,7 +66,7 @@ func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 		if !named && h.GrownAt != "" {
 			h.GrownAt = a.publicPart(h.GrownAt)
 		}
-		add(h, z.Held)
+		add(h, z.MemoryUse)
 	}
 	here := map[*pipeline.Client]bool{}
 	a.src.Connections(func(c *pipeline.Client) { here[c] = true })
@@ -76,10 +76,10 @@ func (a *Admin) memoryHolders(named bool) (list []usage.Holder) {
 		if named || here[w.Client] {
 			h.Name, h.Session = w.Client.Peer, proto.SessionID(w.Client.Session().ID()).String()
 		}
-		add(h, w.Held)
+		add(h, w.MemoryUse)
 	}
 	for _, h := range a.sessionHosts(usage.Listed, named) {
-		add(usage.Holder{Kind: usage.Sessions, Name: h.Addr, Sessions: h.Sessions}, h.Held)
+		add(usage.Holder{Kind: usage.Sessions, Name: h.Addr, Sessions: h.Sessions}, h.MemoryUse)
 	}
 	return list
 }

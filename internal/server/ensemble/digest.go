@@ -21,7 +21,7 @@ func (n *node) beginDigestStatus() {
 	s := n.opt.State.DigestStatus
 	n.digestStatus.Store(&s)
 	if s.Differs {
-		n.opt.Pipeline.Comparison().Distrust()
+		n.opt.Pipeline.DigestChecker().Distrust()
 		n.log.Warn("the digests disagreed on this server before its start: "+s.Problem(), "epoch", s.Epoch, "zxid", s.Zxid)
 	}
 }
@@ -35,7 +35,7 @@ func (n *node) applyAndCompare(list []pipeline.Entry) {
 // compare tells the peer how the tree compares, if that has changed or always is set. The applier
 // calls it.
 func (n *node) compare(always bool) {
-	if m, ok := n.opt.Pipeline.Match(); ok && (always || m.Changed(n.match)) {
+	if m, ok := n.opt.Pipeline.EnforceDigest(); ok && (always || m.Changed(n.match)) {
 		n.match = m
 		n.events.put(zab.Compared(m))
 	}
@@ -67,7 +67,7 @@ func (n *node) record(o *zab.Out) {
 // learner does.
 func (n *node) upToDate(p proto.Packet) peernet.Item {
 	frame := func() peernet.Frame {
-		p.Data = n.opt.Pipeline.Comparison().Proof()
+		p.Data = n.opt.Pipeline.DigestChecker().EncodedDigest()
 		return peernet.Encode(&p)
 	}
 	// Read the counter first: the applier decrements it only after pausing, so no pause can be missed.
@@ -89,7 +89,7 @@ func (n *node) InDoubt() bool { return n.DigestStatus().InDoubt() }
 
 // shut returns why the digest keeps clients away, or nil.
 func (n *node) shut() error {
-	if !n.opt.Pipeline.Comparison().Shut() {
+	if !n.opt.Pipeline.DigestChecker().RefusesClients() {
 		return nil
 	}
 	if problem := n.DigestStatus().Problem(); problem != "" {

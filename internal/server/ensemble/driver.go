@@ -54,7 +54,7 @@ func start(ctx context.Context, opt Options, peer stepper) (*Driver, error) {
 	d.disk.start()
 	d.beginDigestStatus()
 	opt.Pipeline.StartEnsemble()
-	opt.Pipeline.Leases().Set(pipeline.Lease{})
+	opt.Pipeline.Leases().Set(pipeline.LeaderContact{})
 	d.loop.Go(func() { runLoop(&d.node, peer) })
 	d.helpers.Go(d.keepDescribing)
 	d.helpers.Go(d.watchWaits)

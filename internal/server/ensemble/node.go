@@ -43,7 +43,7 @@ type node struct {
 	unjoined     atomic.Pointer[Missing] // the leader that this server has dialled since it last served
 
 	digestStatus atomic.Pointer[zab.DigestStatus]
-	match        pipeline.Match // the last zab.Compared; the applier owns it
+	match        pipeline.DigestResult // the last zab.Compared; the applier owns it
 
 	stop    context.Context // ends with Close or a failure
 	cancel  context.CancelFunc

@@ -87,7 +87,7 @@ func appendTouches(touches []pipeline.Touch) []byte {
 
 // withMemory puts a pipeline.Memory.Report before the touches, as KiB in two entries for the session 0. Earlier
 // versions pass over that session.
-func withMemory(touches []pipeline.Touch, f pipeline.Fullness) []pipeline.Touch {
+func withMemory(touches []pipeline.Touch, f pipeline.MemoryReport) []pipeline.Touch {
 	if f.Clients == 0 {
 		return touches
 	}
@@ -99,7 +99,7 @@ func withMemory(touches []pipeline.Touch, f pipeline.Fullness) []pipeline.Touch 
 
 // cutMemory is the reverse of withMemory. An observer master of an earlier version passes only one of the entries on.
 // That one stays among the touches, where it finds no session.
-func cutMemory(list []pipeline.Touch) (touches []pipeline.Touch, f pipeline.Fullness) {
+func cutMemory(list []pipeline.Touch) (touches []pipeline.Touch, f pipeline.MemoryReport) {
 	if len(list) < 2 || list[0].Session != 0 || list[1].Session != 0 {
 		return list, f
 	}

@@ -73,7 +73,7 @@ func (n *node) received(link zab.LinkID, packets []zab.Packet) {
 	for i := range packets {
 		packets[i].Config = membershipOf(&packets[i].Packet)
 		if packets[i].Type == proto.PacketUpToDate {
-			n.opt.Pipeline.Comparison().Expect(packets[i].Data)
+			n.opt.Pipeline.DigestChecker().Expect(packets[i].Data)
 		}
 	}
 	n.view.introduced(link, packets)

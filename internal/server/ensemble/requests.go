@@ -60,10 +60,10 @@ func (r *role) touches(f *zab.Forwarded) {
 // serveRequests serves requests at the leader, in order. Adjacent writes go to the
 // pipeline together.
 func (n *node) serveRequests(list []zab.Forwarded) {
-	writes := make([]pipeline.Asked, 0, len(list))
+	writes := make([]pipeline.ForwardedRequest, 0, len(list))
 	propose := func() {
 		if len(writes) > 0 {
-			n.opt.Pipeline.Remote(writes)
+			n.opt.Pipeline.ProposeForwarded(writes)
 			writes = writes[:0]
 		}
 	}
@@ -78,7 +78,7 @@ func (n *node) serveRequests(list []zab.Forwarded) {
 			n.view.syncs(f.Link, 1)
 			n.events.put(zab.Barrier{Link: f.Link})
 		default:
-			writes = append(writes, pipeline.Asked{From: f.Sid, Session: sessionOf(p), Cxid: cxidOf(p), Op: opOf(p), Body: p.Data[requestHead:], IDs: p.Auth})
+			writes = append(writes, pipeline.ForwardedRequest{From: f.Sid, Session: sessionOf(p), Cxid: cxidOf(p), Op: opOf(p), Body: p.Data[requestHead:], IDs: p.Auth})
 		}
 	}
 	propose()
@@ -116,7 +116,7 @@ func (r *role) replies(o *zab.Out) {
 			r.reply(link, &replies[i])
 		}
 		for _, token := range passed {
-			pipe.Passed(token)
+			pipe.BarrierPassed(token)
 		}
 		for _, token := range failed {
 			pipe.BarrierFailed(token)

@@ -163,7 +163,7 @@ func (r *role) contact(c zab.Lease) {
 		r.offered = c.Keeper
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
-	r.opt.Pipeline.Leases().Set(pipeline.Lease{
+	r.opt.Pipeline.Leases().Set(pipeline.LeaderContact{
 		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, Since: c.Since, Received: c.Received,
 		VouchedSince: c.VouchedSince, Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away,
 	})
@@ -183,7 +183,7 @@ func (r *role) isJoinerWithoutLeader() bool {
 // this server has not heard from its leader or quorum. It returns the time until the
 // next check.
 func (r *role) checkSilence() time.Duration {
-	if again := r.opt.Pipeline.Leases().Unheard(); again > 0 {
+	if again := r.opt.Pipeline.Leases().UntilIsolated(); again > 0 {
 		return again
 	}
 	if r.disconnecting.CompareAndSwap(false, true) {

@@ -141,7 +141,7 @@ func (c *conn) serve() {
 	c.checkLease(pings)
 	c.checkReplaced()
 	clear(frames) // a real reader uses its buffer again
-	v.reader.Propose()
+	v.reader.SubmitWrites()
 	c.Flush()
 }
 

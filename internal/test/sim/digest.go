@@ -38,11 +38,11 @@ func (v *service) proof() []byte {
 	if v.s.r.split != nil && (v.queuedPauses > 0 || v.pipe.Paused()) {
 		v.catchUp()
 	}
-	return v.pipe.Comparison().Proof()
+	return v.pipe.DigestChecker().EncodedDigest()
 }
 
 func (v *service) compare(always bool) {
-	if m, ok := v.pipe.Match(); ok && (always || m.Changed(v.match)) {
+	if m, ok := v.pipe.EnforceDigest(); ok && (always || m.Changed(v.match)) {
 		v.match = m
 		v.post(letter{event: zab.Compared(m)})
 	}
@@ -87,7 +87,7 @@ func (v *service) checkStray() {
 	case r.strayed == nil || !v.hasStray():
 	case r.strayed != v.s:
 		v.s.fail("has copied the wrong tree of server %d", r.strayed.id)
-	case v.mode == learning && !v.pipe.Paused() && v.applied.digest != r.strayedAt.digest && !v.pipe.Comparison().Shut() && !r.strayLed:
+	case v.mode == learning && !v.pipe.Paused() && v.applied.digest != r.strayedAt.digest && !v.pipe.DigestChecker().RefusesClients() && !r.strayLed:
 		v.s.fail("serves a tree that differs at %s", short(v.applied.zxid))
 	}
 }

@@ -152,7 +152,7 @@ func (d *disk) treeName() string {
 
 // servesTreeOf reports whether s takes clients, with the tree of its leader.
 func (s *server) servesTreeOf(leader *server) bool {
-	return s.service.serves() && !s.service.pipe.Comparison().Shut() && s.disk.treeName() == leader.disk.treeName()
+	return s.service.serves() && !s.service.pipe.DigestChecker().RefusesClients() && s.disk.treeName() == leader.disk.treeName()
 }
 
 // checkSplit judges a new status. Other faults can replace a tree or a leader before any comparison,

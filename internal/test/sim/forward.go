@@ -76,7 +76,7 @@ type uplink struct {
 var be = binary.BigEndian
 
 func (u uplink) Forward(session int64, cxid int32, op proto.OpCode, body []byte, ids []proto.ClientInfo) {
-	u.ask(0, requestPacket(pipeline.Asked{Session: session, Cxid: cxid, Op: op, Body: body, IDs: ids}))
+	u.ask(0, requestPacket(pipeline.ForwardedRequest{Session: session, Cxid: cxid, Op: op, Body: body, IDs: ids}))
 }
 
 func (u uplink) Revalidate(session int64, timeoutMs int32) {
@@ -117,13 +117,13 @@ func (e *end) asker(t proto.PacketType) (link zab.LinkID) {
 	return link
 }
 
-func requestPacket(q pipeline.Asked) proto.Packet {
+func requestPacket(q pipeline.ForwardedRequest) proto.Packet {
 	head := be.AppendUint32(be.AppendUint32(be.AppendUint64(nil, uint64(q.Session)), uint32(q.Cxid)), uint32(q.Op))
 	return proto.Packet{Type: proto.PacketRequest, Zxid: -1, Data: append(head, q.Body...), Auth: q.IDs}
 }
 
-func parseRequest(p proto.Packet) pipeline.Asked {
-	return pipeline.Asked{Session: sessionOf(p), Cxid: int32(be.Uint32(p.Data[8:])), Op: proto.OpCode(be.Uint32(p.Data[12:])), Body: p.Data[16:], IDs: p.Auth}
+func parseRequest(p proto.Packet) pipeline.ForwardedRequest {
+	return pipeline.ForwardedRequest{Session: sessionOf(p), Cxid: int32(be.Uint32(p.Data[8:])), Op: proto.OpCode(be.Uint32(p.Data[12:])), Body: p.Data[16:], IDs: p.Auth}
 }
 
 func sessionOf(p proto.Packet) int64 { return int64(be.Uint64(p.Data)) }
@@ -148,9 +148,9 @@ func (v *service) requests(list []zab.Forwarded) {
 }
 
 func (v *service) serveLearners(list []zab.Forwarded) {
-	var writes []pipeline.Asked
+	var writes []pipeline.ForwardedRequest
 	propose := func() {
-		v.pipe.Remote(writes)
+		v.pipe.ProposeForwarded(writes)
 		writes = nil
 	}
 	for _, f := range list {
@@ -209,7 +209,7 @@ func (v *service) replies(o *zab.Out) {
 			v.s.fail("passes a barrier %d that nobody waits for", token)
 		}
 		delete(v.barriers, token)
-		v.then(func() { v.pipe.Passed(token) })
+		v.then(func() { v.pipe.BarrierPassed(token) })
 	}
 	for _, token := range o.Failed {
 		delete(v.barriers, token)

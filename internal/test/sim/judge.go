@@ -226,7 +226,7 @@ func (r *run) unsettled() string {
 		switch {
 		case !s.serving || s != l && s.status.Leader != l.id || s.status.Epoch != l.status.Epoch:
 			return fmt.Sprintf("server %d does not follow %d in epoch %x", s.id, l.id, l.status.Epoch)
-		case r.strayed != nil && (s.service.hasStray() || s.service.pipe.Comparison().Shut()):
+		case r.strayed != nil && (s.service.hasStray() || s.service.pipe.DigestChecker().RefusesClients()):
 			return fmt.Sprintf("server %d has a wrong tree, or takes it for one", s.id)
 		case r.split != nil && !s.servesTreeOf(l):
 			return fmt.Sprintf("server %d does not serve the tree of its leader %d", s.id, l.id)

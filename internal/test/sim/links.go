@@ -289,7 +289,7 @@ func (e *end) read() {
 			e.loading, e.body = true, p.body
 		}
 		if p.packet.Type == proto.PacketUpToDate {
-			e.s.service.pipe.Comparison().Expect(p.packet.Data)
+			e.s.service.pipe.DigestChecker().Expect(p.packet.Data)
 		}
 		if p.packet.Type == proto.PacketObserverInfo {
 			e.observer = true

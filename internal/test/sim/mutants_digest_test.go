@@ -5,7 +5,7 @@ package sim
 // digestMutants are defects of the digest check.
 var digestMutants = []mutant{
 	{"difference-only-logged", "request/pipeline", []string{
-		"return m.wrong.Load() &&", "return !BUG && m.wrong.Load() &&",
+		"return dc.mismatch.Load() &&", "return !BUG && dc.mismatch.Load() &&",
 	}, aimAtStrays, "serves a tree that differs"},
 
 	{"copy-on-the-leaders-word", "consensus/digestcheck", []string{

@@ -66,11 +66,11 @@ var sessionMutants = []mutant{
 	}, aimAtMoves(), "was committed after"},
 
 	{"late-write-after-election-96c515f", "request/pipeline", []string{
-		"if admitted(t) {", "if admitted(t) && !BUG {",
+		"if acceptedFromOwner(t) {", "if acceptedFromOwner(t) && !BUG {",
 	}, aimAtMoves("hand-over", "break"), "was committed after"},
 
 	{"late-write-after-snapshot-e6a2e0b", "request/pipeline", []string{
-		"type request struct {", "type request struct {\nproposed bool",
+		"type queuedRequest struct {", "type queuedRequest struct {\nproposed bool",
 		"l.prepared = append(l.prepared, r)", "l.prepared = append(l.prepared, r)\nr.proposed = true",
 		"case last > before &&", "case !BUG && last > before &&",
 		"case writes:", `case writes && (!BUG || func() (sent bool) {

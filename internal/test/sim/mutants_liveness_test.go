@@ -13,7 +13,7 @@ var livenessMutants = []mutant{
 	}, aimAtDrill("minority-with-leader"), "the end of a connection"},
 
 	{"lease-checked-by-timer", "request/pipeline", []string{
-		"if c.lapsed(c.session, q.received) {", "if !BUG && c.lapsed(c.session, q.received) {",
+		"if c.leaseExpired(c.session, req.received) {", "if !BUG && c.leaseExpired(c.session, req.received) {",
 	}, aimAtPauses, "after its expiry"},
 
 	{"silent-leader-locks-clients-out", "consensus/liveness", []string{
@@ -50,7 +50,7 @@ var livenessMutants = []mutant{
 	}, aimAtDrill("lease-of-one-e7dcb21"), "after its expiry"},
 
 	{"leases-of-e7dcb21-ignored", "request/pipeline", []string{
-		"&& k.Heard >= k.NoExpiryBefore {", "&& (BUG || k.Heard >= k.NoExpiryBefore) {",
+		"&& contact.Heard >= contact.NoExpiryBefore {", "&& (BUG || contact.Heard >= contact.NoExpiryBefore) {",
 	}, aimAtDrill("lease-of-two-e7dcb21"), "after its expiry"},
 
 	{"silent-leader-stops-writes", "consensus/liveness", []string{

@@ -27,7 +27,7 @@ type service struct {
 	fuzzy     proto.Zxid       // the tree may show changes up to here
 	snapshots []*tree.Snapshot // begun and not finished
 
-	match pipeline.Match // the last zab.Compared
+	match pipeline.DigestResult // the last zab.Compared
 
 	tasks []task // the applier's queue
 	mode  mode   // what the applier last told the pipeline
@@ -93,10 +93,10 @@ func (s *server) startService(at *moment) {
 	})
 	v.reader = v.pipe.NewReader(nil)
 	if s.disk.digestStatus.Differs {
-		v.pipe.Comparison().Distrust()
+		v.pipe.DigestChecker().Distrust()
 	}
 	v.pipe.StartEnsemble()
-	v.pipe.Leases().Set(pipeline.Lease{})
+	v.pipe.Leases().Set(pipeline.LeaderContact{})
 	v.loaded(sn, at)
 	v.became(zab.Status{Role: proto.Looking}, false, false)
 	v.later(set.tick, v.chores)
@@ -236,7 +236,7 @@ func (v *service) contact(c zab.Lease) {
 		v.then(func() { v.pipe.OfferKeeper(c.Keeper) })
 	}
 	v.expiry.noteLease(c, v.s)
-	k := pipeline.Lease{
+	k := pipeline.LeaderContact{
 		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: v.clock(c.NoExpiryBefore), Since: v.clock(c.Since), Received: v.clock(c.Received),
 		VouchedSince: v.clock(c.VouchedSince), Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away,
 	}
@@ -259,7 +259,7 @@ func (v *service) chores() {
 		v.enter(readOnly, v.pipe.ReadOnly)
 	}
 	v.checkExpiryIsBounded()
-	if v.pipe.Leases().Unheard() == 0 && !v.letting {
+	if v.pipe.Leases().UntilIsolated() == 0 && !v.letting {
 		v.letting = true
 		v.then(func() {
 			v.pipe.Isolated()
