@@ -16,12 +16,12 @@ func (l *leader) barrier(ev Barrier) {
 
 // confirmed is the last round that a quorum has answered.
 func (l *leader) confirmed() uint64 {
-	if l.round == 0 || l.quorums(func(f *learnerLink) bool { return f.pings.Confirmed >= l.round }) {
+	if l.round == 0 || l.hasQuorums(func(f *learnerLink) bool { return f.pings.Confirmed >= l.round }) {
 		return l.round
 	}
 	low := uint64(0)
 	for _, f := range l.learners {
-		if c := f.pings.Confirmed; c > low && l.quorums(func(g *learnerLink) bool { return g.pings.Confirmed >= c }) {
+		if c := f.pings.Confirmed; c > low && l.hasQuorums(func(g *learnerLink) bool { return g.pings.Confirmed >= c }) {
 			low = c
 		}
 	}
@@ -37,7 +37,7 @@ func (l *leader) passBarriers() {
 	for _, b := range l.barriers {
 		f := l.byLink[b.Link]
 		switch {
-		case b.round > done || b.zxid > max(l.p.decided, epochZxid(l.p.epoch)):
+		case b.round > done || b.zxid > max(l.p.lastCommitted, epochZxid(l.p.epoch)):
 			kept = append(kept, b)
 			ask = ask || b.round > l.round
 		case f != nil:

@@ -15,10 +15,10 @@ func (p *Peer) compare(ev Notified) {
 	if p.succession.isUnfenceable(ev.From) {
 		return // with equal lists, the replaced servers would outvote the survivors
 	}
-	if c := ev.Config; c != nil && ev.Note.Config != p.election.config && (c.Version == p.committed.Version || !p.opt.Reconfig && p.managed == nil) {
+	if c := ev.Config; c != nil && ev.Note.Config != p.election.config && (c.Version == p.committedConfig.Version || !p.opt.Reconfig && p.managed == nil) {
 		// With reconfig enabled different versions are normal: the older one is about to be
 		// replaced.
-		if diff := p.committed.Against(c); len(diff) > 0 {
+		if diff := p.committedConfig.Against(c); len(diff) > 0 {
 			p.warnOnce(fmt.Sprintf("server %d is configured with different members than this server: "+
 				"they may ignore each other's votes, and one may be unable to join. "+
 				`If they already have separate leaders, run "paddock doctor" first. Otherwise, `+
@@ -26,7 +26,7 @@ func (p *Peer) compare(ev Notified) {
 		}
 	}
 	// A reconfig may name another leader while this one still leads.
-	if leader := ev.Note.Leader; ev.Note.State == proto.Leading && leader != ev.From && p.committed.Version == 0 {
+	if leader := ev.Note.Leader; ev.Note.State == proto.Leading && leader != ev.From && p.committedConfig.Version == 0 {
 		p.warnOnce(fmt.Sprintf("the address of server %d is in use by server %d: "+
 			"correct myid on the server at that address, or the server.N lines here", ev.From, leader))
 	}
@@ -40,7 +40,7 @@ func (p *Peer) describeOtherList() string {
 	for _, sid := range p.election.voters {
 		if !p.election.lost[sid] && p.list.hasOtherVoters(sid) {
 			return fmt.Sprintf("the server lists differ: server %d has the voters %v, and this server has %v",
-				sid, p.remote(sid).list.AsLeader().Voters, p.committed.Voters())
+				sid, p.remote(sid).list.AsLeader().Voters, p.committedConfig.Voters())
 		}
 	}
 	return ""

@@ -70,7 +70,7 @@ func TestLeaderIsNamedAsOthersKnowIt(t *testing.T) {
 	}
 	b.now += 2 * b.p.opt.Tick
 	b.step(Tick{})
-	if want := members.WithVersion(1 << 32).String(); b.p.committed.String() != want || b.looks() {
-		t.Errorf("%+v with\n%s\nwant\n%s", b.status, b.p.committed, want)
+	if want := members.WithVersion(1 << 32).String(); b.p.committedConfig.String() != want || b.looks() {
+		t.Errorf("%+v with\n%s\nwant\n%s", b.status, b.p.committedConfig, want)
 	}
 }

@@ -107,7 +107,7 @@ func (d *descentCheck) opponent() (sid int64, staysOut, found bool) {
 	if len(opponents) == 0 {
 		return 0, false, false
 	}
-	quorumWithout := p.committed.Quorum(func(id int64) bool { return !slices.Contains(opponents, id) })
+	quorumWithout := p.committedConfig.Quorum(func(id int64) bool { return !slices.Contains(opponents, id) })
 	for _, id := range opponents {
 		if p.election.rejectedLeaders[id] {
 			// The remedy would have the operator empty a voter of a majority that is just returning.

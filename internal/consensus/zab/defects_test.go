@@ -31,7 +31,7 @@ func TestDefectsOfTheReference(t *testing.T) {
 	}
 	// done is what it does as one disk operation after the other is done.
 	done := func(b *bench) string {
-		for op := b.p.saved + 1; op <= b.p.ops; op++ {
+		for op := b.p.opsDone + 1; op <= b.p.opsIssued; op++ {
 			b.did = append(b.did, "saved")
 			b.step(Saved{op})
 		}
@@ -134,8 +134,8 @@ func TestNothingIsMissedOnTheWayUp(t *testing.T) {
 	b.acked(1, 2)
 	b.acked(3, 3)
 	b.says(4, withZxid(proto.PacketAck, 1, 0))
-	if b.p.decided != proto.NewZxid(1, 2) {
-		t.Errorf("an acknowledgement of NEWLEADER committed %s", short(b.p.decided))
+	if b.p.lastCommitted != proto.NewZxid(1, 2) {
+		t.Errorf("an acknowledgement of NEWLEADER committed %s", short(b.p.lastCommitted))
 	}
 	b.acked(4, 3)
 	want := "17@1:0 13@1:1 10@1:0 2@1:2 2@1:3 4@1:2 12@4294967295:ffffffff 4@1:3"
@@ -157,7 +157,7 @@ func TestOpenProposalsAreAcknowledged(t *testing.T) {
 	b.step(LinkUp{Link: 9})
 	b.says(9, info(3, 1), ackEpoch(-1, 0), withZxid(proto.PacketAck, 1, 0), withZxid(proto.PacketAck, 1, 1))
 	b.acked(1, 1)
-	if len(b.closed) != 0 || b.p.decided != proto.NewZxid(1, 1) {
-		t.Errorf("closed %v, committed %s", b.closed, short(b.p.decided))
+	if len(b.closed) != 0 || b.p.lastCommitted != proto.NewZxid(1, 1) {
+		t.Errorf("closed %v, committed %s", b.closed, short(b.p.lastCommitted))
 	}
 }

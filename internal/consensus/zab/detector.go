@@ -52,12 +52,12 @@ func (p *Peer) initDetector() {
 	}
 	remote := func(sid int64) *peerLiveness { return &p.remote(sid).liveness }
 	p.detector = failureDetector{Detector: liveness.New(p.opt.timing(), p.sid, nonce, remote), p: p}
-	p.election.shuns = func(sid int64) bool { return remote(sid).Shunned() }
+	p.election.excludes = func(sid int64) bool { return remote(sid).Shunned() }
 }
 
 func (d *failureDetector) view() liveness.View {
 	p := d.p
-	v := liveness.View{Now: p.now, RoleSince: p.tookRole, Epoch: p.epoch, Committed: p.committed, Seen: p.seen, Voters: p.election.voters}
+	v := liveness.View{Now: p.now, RoleSince: p.tookRole, Epoch: p.epoch, Committed: p.committedConfig, Seen: p.proposedConfig, Voters: p.election.voters}
 	switch {
 	case p.role == proto.Looking:
 		v.Role = liveness.Looking
@@ -70,7 +70,7 @@ func (d *failureDetector) view() liveness.View {
 	}
 	if p.learn != nil {
 		v.Uplink = &p.learn.pings
-		v.LeaderHeard = p.learn.heard
+		v.LeaderHeard = p.learn.lastHeard
 	}
 	return v
 }
@@ -119,7 +119,7 @@ func (d *failureDetector) recordLiveness(ev Notified) (votes bool) {
 	envelope := liveness.Envelope{
 		From:        ev.From,
 		Follows:     ev.Note.State == proto.Following && ev.Note.Leader == p.sid,
-		SameMembers: ev.Config != nil && ev.Config.Version == p.committed.Version,
+		SameMembers: ev.Config != nil && ev.Config.Version == p.committedConfig.Version,
 	}
 	p.saysKeeper(ev.From, m.Keeper)
 	if m.Offers && envelope.SameMembers {
@@ -208,16 +208,16 @@ func (d *failureDetector) setHealth(h Health) {
 	if p.master != nil {
 		p.master.postpone(notRead)
 	}
-	if p.learn != nil && p.learn.heard < p.now {
-		p.learn.heard = min(p.learn.heard+notRead, p.now)
+	if p.learn != nil && p.learn.lastHeard < p.now {
+		p.learn.lastHeard = min(p.learn.lastHeard+notRead, p.now)
 	}
 }
 
 // postpone moves the deadlines of all learners.
 func (r *roster) postpone(by time.Duration) {
 	for _, f := range r.learners {
-		f.heard = min(f.heard+by, r.p.now)
-		f.since = min(f.since+by, r.p.now)
+		f.lastHeard = min(f.lastHeard+by, r.p.now)
+		f.awaitedSince = min(f.awaitedSince+by, r.p.now)
 		f.deadline += by
 	}
 }
@@ -226,11 +226,11 @@ func (r *roster) postpone(by time.Duration) {
 func (d *failureDetector) retreat() {
 	p := d.p
 	// An observer gets no proposals. It learns of them from the zxid in the leader's ping.
-	leaderWaits := p.learn != nil && p.learn.ahead.Counter() != 0 && p.learn.ahead > p.decided
+	leaderWaits := p.learn != nil && p.learn.ahead.Counter() != 0 && p.learn.ahead > p.lastCommitted
 	d.RecordProgress(p.now, liveness.Progress{
-		Decided: p.decided,
+		Decided: p.lastCommitted,
 		Durable: p.durable,
-		Waiting: p.decided < p.last || leaderWaits,
+		Waiting: p.lastCommitted < p.last || leaderWaits,
 		HoldsUp: p.lead != nil && p.lead.holdsUpCommits(),
 	})
 	if d.Health == (liveness.Health{}) {
@@ -252,13 +252,13 @@ func (l *leader) needed() bool {
 }
 
 func (f *learner) attempt() liveness.Attempt {
-	return liveness.Attempt{Server: f.server, Heard: f.heard, Dialing: f.state == dialing, Observer: f.observer}
+	return liveness.Attempt{Server: f.server, Heard: f.lastHeard, Dialing: f.state == dialing, Observer: f.observer}
 }
 
 // giveUp leaves an elected leader that does not act, and reports whether it has done so.
 func (f *learner) giveUp() bool {
 	p := f.p
-	waitsForOwnDisk := f.state == saving || p.restoring != nil
+	waitsForOwnDisk := f.state == savingHistory || p.restoring != nil
 	if f.state == serving || waitsForOwnDisk {
 		return false
 	}
@@ -276,8 +276,8 @@ func (l *leader) giveUp() bool {
 	if l.serving || p.opt.posesAsOlderServer() {
 		return false
 	}
-	mayForm := func(c *quorum.Config) bool { return c == nil || c.Quorum(l.mayJoin) || l.without(c) }
-	if mayForm(p.committed) && mayForm(p.seen) {
+	mayForm := func(c *quorum.Config) bool { return c == nil || c.Quorum(l.mayJoin) || l.oracleAllowsAlone(c) }
+	if mayForm(p.committedConfig) && mayForm(p.proposedConfig) {
 		return false
 	}
 	p.look("the voters that elected this server are unreachable, or have started a new election")
@@ -292,8 +292,8 @@ func (l *leader) mayJoin(voter int64) bool {
 			return false
 		}
 		if f.sid == voter {
-			getsData := f.stage >= inSync // only the transfer of data may take InitLimit
-			return getsData || !p.detector.Absent(p.now, voter, f.heard)
+			getsData := f.stage >= sentNewLeader // only the transfer of data may take InitLimit
+			return getsData || !p.detector.Absent(p.now, voter, f.lastHeard)
 		}
 	}
 	return p.detector.MayStillJoin(p.detector.view(), voter, p.election.lost[voter])

@@ -76,8 +76,8 @@ func TestReconfigCountsThePauseOfTheOldMembers(t *testing.T) {
 	b.idle(800 * ms)
 	b.acked(4, 1)
 	b.acked(1, 1)
-	if b.p.decided != z || b.contact.Paused-before.Paused < 800*ms {
-		t.Errorf("%s is committed, and the lease has gone from %+v to %+v", short(b.p.decided), before, b.contact)
+	if b.p.lastCommitted != z || b.contact.Paused-before.Paused < 800*ms {
+		t.Errorf("%s is committed, and the lease has gone from %+v to %+v", short(b.p.lastCommitted), before, b.contact)
 	}
 }
 

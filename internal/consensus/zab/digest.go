@@ -111,7 +111,7 @@ func (d *digestCheck) compared(ev Compared) {
 
 	// An observer master would pass a wrong tree on to its observers.
 	shut := ev.Differs && d.enforced()
-	mayBeMaster := p.learn != nil && p.learn.shown && !p.learn.observer && p.opt.MasterPort != 0
+	mayBeMaster := p.learn != nil && p.learn.servesClients && !p.learn.observer && p.opt.MasterPort != 0
 	switch {
 	case shut && p.master != nil:
 		p.master.leave()
@@ -208,7 +208,7 @@ func (d *digestCheck) tick() time.Duration {
 // act carries out the next decision.
 func (d *digestCheck) act() time.Duration {
 	p := d.p
-	in := digestcheck.Situation{Now: p.now, Members: p.committed, Epoch: p.epoch, Leader: p.sid}
+	in := digestcheck.Situation{Now: p.now, Members: p.committedConfig, Epoch: p.epoch, Leader: p.sid}
 	in.Looking = p.role == proto.Looking
 	in.Serving = p.stage == Broadcast
 	if p.learn != nil {

@@ -120,7 +120,7 @@ func (c *duo) step(sid int64, ev Event) {
 	for _, s := range out.Send {
 		packets := slices.Clone(s.Packets)
 		if packets[0].Type == proto.PacketSnap {
-			packets[0].Zxid = c.peers[sid].decided
+			packets[0].Zxid = c.peers[sid].lastCommitted
 		}
 		c.put(c.other(sid), Received{Link: s.Link, Packets: packets})
 	}

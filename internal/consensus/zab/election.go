@@ -52,9 +52,9 @@ type electionOptions struct {
 type election struct {
 	electionOptions
 
-	committed, seen *quorum.Config // seen is nil unless newer
-	voters          []int64        // of both, sorted
-	config          string         // text of committed
+	committedConfig, proposedConfig *quorum.Config // seen is nil unless newer
+	voters                          []int64        // of both, sorted
+	config                          string         // text of committed
 
 	looking bool
 	state   proto.PeerState // Looking while looking is false: not begun
@@ -63,10 +63,10 @@ type election struct {
 	epoch   int64           // reported by the last elected leader; 0: unknown
 	round   int64           // "logicalclock": of this election, or the last
 
-	own      vote    // this server's initial vote
-	proposal vote    // its current vote
-	cast     ballots // of this round
-	settled  ballots // of servers that follow or lead, of any round
+	own          vote    // this server's initial vote
+	proposal     vote    // its current vote
+	roundVotes   ballots // of this round
+	settledVotes ballots // of servers that follow or lead, of any round
 
 	finalizing bool // a quorum backs the proposal
 	awaited    vote // what finalizing waits for
@@ -86,17 +86,17 @@ type election struct {
 	oracle oracle
 	solo   bool // the last election was decided without the other of two voters
 
-	lost     map[int64]bool           // voters that have been silent since their connection was lost
-	shuns    func(sid int64) bool     // whether a server is no candidate, since it has fallen silent as a leader
-	answered map[int64]strangerAnswer // the last answer to each non-voter in this election
-	out      []Vote
+	lost              map[int64]bool             // voters that have been silent since their connection was lost
+	excludes          func(sid int64) bool       // whether a server is no candidate, since it has fallen silent as a leader
+	nonVoterResponses map[int64]nonVoterResponse // the last answer to each non-voter in this election
+	out               []Vote
 
 	splitRound int64 // the last round in which a voter has backed a shunned server; 0: none
 }
 
 func newElection(o electionOptions) *election {
-	return &election{electionOptions: o, cast: ballots{}, settled: ballots{}, lost: map[int64]bool{},
-		shuns: func(int64) bool { return false }, answered: map[int64]strangerAnswer{},
+	return &election{electionOptions: o, roundVotes: ballots{}, settledVotes: ballots{}, lost: map[int64]bool{},
+		excludes: func(int64) bool { return false }, nonVoterResponses: map[int64]nonVoterResponse{},
 		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}, isBelowFloor: func(int64) bool { return false },
 		vetoes: func(vote) bool { return false }, echoes: func(int64) bool { return false },
 		observes: func(int64) bool { return false }}
@@ -105,14 +105,14 @@ func newElection(o electionOptions) *election {
 // membership sets the committed configuration and, if a newer one was proposed,
 // the last seen. Quorums are needed in both. It may change at any time; when
 // the voters differ while the server looks, the owner begins again.
-func (e *election) membership(committed, seen *quorum.Config) {
-	if seen != nil && seen.Version <= committed.Version {
-		seen = nil
+func (e *election) membership(committed, proposed *quorum.Config) {
+	if proposed != nil && proposed.Version <= committed.Version {
+		proposed = nil
 	}
-	e.committed, e.seen, e.config = committed, seen, committed.String()
+	e.committedConfig, e.proposedConfig, e.config = committed, proposed, committed.String()
 	e.voters = committed.Voters()
-	if seen != nil {
-		e.voters = append(e.voters, seen.Voters()...)
+	if proposed != nil {
+		e.voters = append(e.voters, proposed.Voters()...)
 		slices.Sort(e.voters)
 		e.voters = slices.Compact(e.voters)
 	}
@@ -124,11 +124,11 @@ func (e *election) begin(now time.Duration, own vote) {
 	e.looking, e.state, e.found = true, proto.Looking, false
 	e.round++
 	e.own, e.interval, e.finalizing = own, e.minNotify, false
-	clear(e.cast)
-	clear(e.settled)
-	clear(e.answered)
+	clear(e.roundVotes)
+	clear(e.settledVotes)
+	clear(e.nonVoterResponses)
 	e.propose(now, own)
-	e.count(now)
+	e.tally(now)
 }
 
 // tick does what is due by now. A membership that changed counts from the next
@@ -137,7 +137,7 @@ func (e *election) tick(now time.Duration) {
 	if !e.looking {
 		return
 	}
-	e.count(now)
+	e.tally(now)
 	switch {
 	case !e.looking:
 	case e.finalizing && now >= e.finalizeAt:
@@ -152,7 +152,7 @@ func (e *election) tick(now time.Duration) {
 // A voter that backs a shunned server cannot take its vote back within the round. If that server
 // is dead and the quorum needs the voter, the round would never end. So a new round begins.
 func (e *election) retry(now time.Duration) {
-	interval := min(2*e.interval, e.longest())
+	interval := min(2*e.interval, e.maxResendInterval())
 	if e.splitRound >= e.round {
 		e.round = e.splitRound
 		e.begin(now, e.own)
@@ -163,8 +163,8 @@ func (e *election) retry(now time.Duration) {
 	e.resendAt = now + interval
 }
 
-// longest is the longest wait before the vote is sent again.
-func (e *election) longest() time.Duration {
+// maxResendInterval is the longest wait before the vote is sent again.
+func (e *election) maxResendInterval() time.Duration {
 	if e.isVoter(e.sid) {
 		return e.maxNotify
 	}
@@ -191,7 +191,7 @@ func (e *election) reachable(sid int64, up bool) {
 		return
 	}
 	e.lost[sid] = true
-	if e.finalizing && e.final() {
+	if e.finalizing && e.canSkipWait() {
 		e.decide(e.proposal)
 	}
 }
@@ -215,7 +215,7 @@ func (e *election) settle(state proto.PeerState, v vote) {
 // follow ends the search with the sender of n as the leader, on that server's word alone.
 func (e *election) follow(n proto.Notification) {
 	b := ballotOf(n)
-	e.settled[b.leader] = b
+	e.settledVotes[b.leader] = b
 	e.round = b.round
 	e.decide(b.vote)
 }
@@ -242,11 +242,11 @@ func (e *election) take() []Vote {
 
 // decide ends the search with v as the winner.
 func (e *election) decide(v vote) {
-	e.epoch = e.settled[v.leader].peerEpoch
-	e.solo = v.leader == e.sid && !quorum.Reached(e.backs, e.committed, e.seen)
+	e.epoch = e.settledVotes[v.leader].peerEpoch
+	e.solo = v.leader == e.sid && !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig)
 	e.stop()
 	e.found, e.current = true, v
-	switch m, ok := e.committed.Member(e.sid); {
+	switch m, ok := e.committedConfig.Member(e.sid); {
 	case v.leader == e.sid:
 		e.state = proto.Leading
 	case ok && m.Observer:
@@ -258,8 +258,8 @@ func (e *election) decide(v vote) {
 
 func (e *election) stop() {
 	e.looking, e.finalizing = false, false
-	clear(e.cast)
-	clear(e.settled)
+	clear(e.roundVotes)
+	clear(e.settledVotes)
 }
 
 // propose makes v this server's vote in the round, counts it and sends it to all voters.
@@ -267,7 +267,7 @@ func (e *election) propose(now time.Duration, v vote) {
 	v.round = e.round
 	e.proposal = v
 	if e.isVoter(e.sid) && e.isVoter(v.leader) && e.own.zxid != untrusted {
-		e.cast[e.sid] = ballot{vote: v, state: proto.Looking}
+		e.roundVotes[e.sid] = ballot{vote: v, state: proto.Looking}
 	}
 	e.broadcast(now)
 }

@@ -17,8 +17,8 @@ func (f *fixedList) status() *fixedlist.Status {
 	}
 	p, record := f.p, f.Record()
 	return &fixedlist.Status{
-		Epoch: p.current, Zxid: p.last, LastServed: record.LastServed, LastWeights: record.LastWeights, Was: f.was,
-		NoOracle: p.committed.IsPair() && !p.opt.HasOracle, Followers: f.followers(),
+		Epoch: p.currentEpoch, Zxid: p.last, LastServed: record.LastServed, LastWeights: record.LastWeights, Was: f.was,
+		NoOracle: p.committedConfig.IsPair() && !p.opt.HasOracle, Followers: f.followers(),
 		Waits: p.lead != nil && f.waits != "",
 	}
 }
@@ -31,7 +31,7 @@ func (f *fixedList) followers() []int64 {
 	}
 	ids := []int64{f.p.sid}
 	for _, link := range l.learners {
-		if link.stage >= hasAcked && !link.observer {
+		if link.stage >= ackedNewLeader && !link.observer {
 			ids = append(ids, link.sid)
 		}
 	}
@@ -89,7 +89,7 @@ func (f *fixedList) hasOtherHistory(ev Notified) bool {
 // servers compare their logs only with listed servers. This server would otherwise elect a second leader.
 func (f *fixedList) mayHaveLeftOut(ev Notified) bool {
 	p := f.p
-	_, listedHere := p.committed.Member(ev.From)
+	_, listedHere := p.committedConfig.Member(ev.From)
 	if listedHere || !ev.Config.IsVoter(p.sid) {
 		return false
 	}
@@ -100,7 +100,7 @@ func (f *fixedList) mayHaveLeftOut(ev Notified) bool {
 // hasOtherVoters reports whether a server has said that its list has other voters than this server's.
 func (f *fixedList) hasOtherVoters(sid int64) bool {
 	voters := f.p.remote(sid).list.AsLeader().Voters
-	return voters != nil && !slices.Equal(voters, f.p.committed.Voters())
+	return voters != nil && !slices.Equal(voters, f.p.committedConfig.Voters())
 }
 
 // forget drops the report of a server that may be gone, so that no election waits for the report to expire.

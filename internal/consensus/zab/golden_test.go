@@ -215,7 +215,7 @@ func (b *bench) take(link LinkID) []Packet {
 // elect makes the peer follow leader, as votes of the others have it.
 func (b *bench) elect(leader int64, peerEpoch int64) {
 	b.t.Helper()
-	for _, id := range b.p.committed.Voters() {
+	for _, id := range b.p.committedConfig.Voters() {
 		if id == b.p.sid {
 			continue
 		}

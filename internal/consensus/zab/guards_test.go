@@ -375,12 +375,12 @@ func TestMembershipComesWithTheHistory(t *testing.T) {
 	k.Config = threeMembers(1 << 32)
 	b.hear(withZxid(proto.PacketLeaderInfo, 1, 0, 0, 1, 0, 0))
 	b.hear(packet(proto.PacketDiff, 0), k)
-	if b.p.committed.Version != 0 {
+	if b.p.committedConfig.Version != 0 {
 		t.Error("it is taken for committed before UPTODATE")
 	}
 	b.hear(packet(proto.PacketUpToDate, -1))
-	if b.p.committed.Version != 1<<32 {
-		t.Errorf("version %x is committed", b.p.committed.Version)
+	if b.p.committedConfig.Version != 1<<32 {
+		t.Errorf("version %x is committed", b.p.committedConfig.Version)
 	}
 }
 
@@ -410,8 +410,8 @@ func TestObserverLogsTheTransactionAlone(t *testing.T) {
 				b.step(Saved{b.ops})
 			}
 		}
-		if b.p.last != k.Zxid || b.p.decided != k.Zxid {
-			t.Errorf("logged %s, committed %s", short(b.p.last), short(b.p.decided))
+		if b.p.last != k.Zxid || b.p.lastCommitted != k.Zxid {
+			t.Errorf("logged %s, committed %s", short(b.p.last), short(b.p.lastCommitted))
 		}
 	}
 }

@@ -38,11 +38,11 @@ func (l *leader) handOverTo(heirs []int64) bool {
 
 // mayLead reports whether a follower could be elected as things stand.
 func (l *leader) mayLead(f *learnerLink) bool {
-	c := l.p.committed
+	c := l.p.committedConfig
 	if l.heirs != nil && !slices.Contains(l.heirs, f.sid) {
 		return false
 	}
-	return f.stage == isServed && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && l.p.digest.mayInherit(f.sid)
+	return f.stage == sentUpToDate && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && l.p.digest.mayInherit(f.sid)
 }
 
 func (l *leader) hasHeir() bool {
@@ -54,20 +54,20 @@ func (l *leader) hasHeir() bool {
 func (l *leader) dispensable() bool {
 	return quorum.Reached(func(sid int64) bool {
 		return sid != l.p.sid && slices.ContainsFunc(l.learners, func(f *learnerLink) bool {
-			return f.sid == sid && f.stage == isServed && !f.observer
+			return f.sid == sid && f.stage == sentUpToDate && !f.observer
 		})
-	}, l.p.committed, l.p.seen)
+	}, l.p.committedConfig, l.p.proposedConfig)
 }
 
 // tryLeave steps down once every proposal is committed and a follower has them all.
 func (l *leader) tryLeave() {
-	if !l.leaving || !l.serving || l.p.decided < l.p.last {
+	if !l.leaving || !l.serving || l.p.lastCommitted < l.p.last {
 		return
 	}
 	left := l.hasHeir()
 	var heir *learnerLink
 	for _, f := range l.learners {
-		if !left || !l.mayLead(f) || f.tracks > f.acked {
+		if !left || !l.mayLead(f) || f.lastProposalSent > f.acked {
 			continue
 		}
 		if heir == nil || f.sid > heir.sid {

@@ -72,8 +72,8 @@ func TestNobodyToHandOverTo(t *testing.T) {
 	b.step(LinkDown{Link: 1})
 	b.step(HandOver{})
 	b.propose(1)
-	if b.looks() || b.p.decided != proto.NewZxid(1, 1) {
-		t.Errorf("at %s, %+v", short(b.p.decided), b.status)
+	if b.looks() || b.p.lastCommitted != proto.NewZxid(1, 1) {
+		t.Errorf("at %s, %+v", short(b.p.lastCommitted), b.status)
 	}
 
 	// The last one goes when the leader has stopped to propose.
@@ -84,8 +84,8 @@ func TestNobodyToHandOverTo(t *testing.T) {
 		t.Fatal("gave up before another had what it proposed")
 	}
 	b.step(LinkDown{Link: 1})
-	if b.pass(func() bool { return b.status.Epoch == 2 }); b.status.Role != proto.Leading || b.p.decided != proto.NewZxid(1, 1) {
-		t.Errorf("at %s, %+v", short(b.p.decided), b.status)
+	if b.pass(func() bool { return b.status.Epoch == 2 }); b.status.Role != proto.Leading || b.p.lastCommitted != proto.NewZxid(1, 1) {
+		t.Errorf("at %s, %+v", short(b.p.lastCommitted), b.status)
 	}
 }
 

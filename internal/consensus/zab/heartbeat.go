@@ -38,10 +38,10 @@ func (l *leader) ping() {
 	}
 	b := liveness.Beat{Quick: d.Lease.Quick, Deaf: d.Deafness(p.now, l.quorumHeard())}
 	for _, f := range l.learners {
-		if f.stage < inSync {
+		if f.stage < sentNewLeader {
 			continue
 		}
-		if f.stage == isServed { // an Apache learner does not answer before UPTODATE
+		if f.stage == sentUpToDate { // an Apache learner does not answer before UPTODATE
 			f.pings.Pinged(p.now, l.round)
 		}
 		l.sendPing(f, l.proposed, b, never)
@@ -51,13 +51,13 @@ func (l *leader) ping() {
 
 // quorumHeard returns the latest time since which packets of a quorum have arrived.
 func (l *leader) quorumHeard() (latest time.Duration) {
-	if l.quorums(func(*learnerLink) bool { return false }) {
+	if l.hasQuorums(func(*learnerLink) bool { return false }) {
 		return l.p.now // this server is a quorum by itself
 	}
 	for _, candidate := range l.learners {
-		heardSince := func(f *learnerLink) bool { return f.stage >= hasAcked && f.heard >= candidate.heard }
-		if candidate.heard > latest && l.quorums(heardSince) {
-			latest = candidate.heard
+		heardSince := func(f *learnerLink) bool { return f.stage >= ackedNewLeader && f.lastHeard >= candidate.lastHeard }
+		if candidate.lastHeard > latest && l.hasQuorums(heardSince) {
+			latest = candidate.lastHeard
 		}
 	}
 	return latest
@@ -87,7 +87,7 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 	d.RecordAnswer(p.now, f.sid, &f.pings, k.Zxid)
 	p.saysKeeper(f.sid, bits&liveness.AnswerKeeper != 0)
 	if bits&liveness.AnswerStalled != 0 && d.Stuck(p.now) {
-		f.since = p.now // no quorum of disks is faster, so dropping this learner would help nobody
+		f.awaitedSince = p.now // no quorum of disks is faster, so dropping this learner would help nobody
 	}
 	if p.election.isVoter(f.sid) { // an observer is in no quorum, and vouches for nothing
 		if !p.opt.posesAsOlderServer() {
@@ -108,12 +108,12 @@ func (l *leader) renewLease() {
 	}
 	links := make([]*liveness.Downlink, 0, len(l.learners))
 	for _, f := range l.learners {
-		if f.stage >= hasAcked && !f.observer {
+		if f.stage >= ackedNewLeader && !f.observer {
 			links = append(links, &f.pings)
 		}
 	}
 	isQuorum := func(in func(*liveness.Downlink) bool) bool {
-		return l.quorums(func(f *learnerLink) bool { return f.stage >= hasAcked && in(&f.pings) })
+		return l.hasQuorums(func(f *learnerLink) bool { return f.stage >= ackedNewLeader && in(&f.pings) })
 	}
 	l.p.detector.Renew(l.p.now, liveness.Followers{Links: links, Quorum: isQuorum})
 }
@@ -130,7 +130,7 @@ func (l *leader) membersChange() {
 func (f *learner) hearLeader() {
 	p := f.p
 	p.detector.LeaderSpeaks(p.detector.view())
-	f.heard = p.now
+	f.lastHeard = p.now
 	if f.state >= ackedHistory {
 		p.detector.HearLeader(p.now)
 	}

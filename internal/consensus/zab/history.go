@@ -32,25 +32,25 @@ func (p *Peer) append(entries []Entry) {
 
 func (p *Peer) disk(op DiskOp, z proto.Zxid, then func()) {
 	p.out.Disk = append(p.out.Disk, op)
-	p.ops++
+	p.opsIssued++
 	if z != 0 || then != nil {
-		p.marks = append(p.marks, mark{op: p.ops, zxid: z, then: then})
+		p.diskWaiters = append(p.diskWaiters, diskWaiter{op: p.opsIssued, zxid: z, then: then})
 	}
 }
 
 // save runs the work that waited for the first ops disk operations.
 func (p *Peer) save(ops uint64) {
-	if ops < p.saved || ops > p.ops {
-		panic(fmt.Sprintf("zab: %d disk operations are said to be done, of %d, after %d", ops, p.ops, p.saved))
+	if ops < p.opsDone || ops > p.opsIssued {
+		panic(fmt.Sprintf("zab: %d disk operations are said to be done, of %d, after %d", ops, p.opsIssued, p.opsDone))
 	}
-	p.saved = ops
+	p.opsDone = ops
 	n := 0
-	for ; n < len(p.marks) && p.marks[n].op <= ops; n++ {
-		m := p.marks[n]
+	for ; n < len(p.diskWaiters) && p.diskWaiters[n].op <= ops; n++ {
+		m := p.diskWaiters[n]
 		switch {
 		case m.snap:
 			// The disk has this state now, even if the role has ended.
-			p.last, p.durable, p.decided, p.pending = m.zxid, m.zxid, m.zxid, nil
+			p.last, p.durable, p.lastCommitted, p.pending = m.zxid, m.zxid, m.zxid, nil
 			p.logged, p.treeDirty, p.volatile = m.zxid, false, false
 			p.digest.SavedTree()
 			p.descent.replaced()
@@ -61,7 +61,7 @@ func (p *Peer) save(ops uint64) {
 			m.then()
 		}
 	}
-	p.marks = slices.Delete(p.marks, 0, min(n, len(p.marks)))
+	p.diskWaiters = slices.Delete(p.diskWaiters, 0, min(n, len(p.diskWaiters)))
 	if p.lead != nil {
 		p.lead.saved()
 	}
@@ -73,10 +73,10 @@ func (p *Peer) save(ops uint64) {
 
 // trim shrinks the window, but keeps what the log on disk may still lack. A learner gets older
 // transactions from the log.
-func (p *Peer) trim() { p.window.trim(min(p.decided, p.durable)) }
+func (p *Peer) trim() { p.window.trim(min(p.lastCommitted, p.durable)) }
 
-// decide passes everything up to z to the tree. A quorum has logged it.
-func (p *Peer) decide(z proto.Zxid) {
+// commitUpTo passes everything up to z to the tree. A quorum has logged it.
+func (p *Peer) commitUpTo(z proto.Zxid) {
 	n := p.pendingAfter(z)
 	for _, e := range p.pending[:n] {
 		p.window.add(e)
@@ -85,7 +85,7 @@ func (p *Peer) decide(z proto.Zxid) {
 	if p.pending = p.pending[n:]; len(p.pending) == 0 {
 		p.pending = nil
 	}
-	p.decided = max(p.decided, z)
+	p.lastCommitted = max(p.lastCommitted, z)
 	p.trim()
 }
 
@@ -103,6 +103,6 @@ func (p *Peer) truncate(z proto.Zxid) {
 	p.pending = slices.Clip(p.pending[:n])
 	p.window.truncate(z)
 	p.last = min(p.last, z)
-	p.durable, p.decided = min(p.durable, z), min(p.decided, z)
+	p.durable, p.lastCommitted = min(p.durable, z), min(p.lastCommitted, z)
 	p.descent.truncated()
 }

@@ -14,7 +14,7 @@ import (
 // has the new epoch. A learner of Apache's acknowledges it by its ack of
 // NEWLEADER and says no more of it: that is no learner that hangs.
 func TestHistoryIsAcknowledgedWithTheEpoch(t *testing.T) {
-	members := leading(t).p.committed
+	members := leading(t).p.committedConfig
 	b := newBench(t, Options{}, State{Sid: 2, Committed: members})
 	from := func(link LinkID, typ proto.PacketType, z proto.Zxid, data []byte) {
 		k := packet(typ, z)

@@ -38,7 +38,7 @@ func (p *Peer) saysKeeper(sid int64, on bool) {
 // assumeKeeper takes a yes for the voters that this server has not heard since its start, on the
 // word of a server that offers the operations. So a restart forgets no voter that is down.
 func (p *Peer) assumeKeeper() {
-	for _, id := range p.committed.Voters() {
+	for _, id := range p.committedConfig.Voters() {
 		if r := p.remote(id); r.keeper == keeperUnknown {
 			r.keeper = keeperOn
 		}
@@ -61,7 +61,7 @@ func (p *Peer) followKeeper(offered bool) {
 		p.offerKeeper("the leader has not confirmed that keeper.features is enabled on every voter")
 		return
 	}
-	for _, id := range p.committed.Voters() {
+	for _, id := range p.committedConfig.Voters() {
 		p.saysKeeper(id, true)
 	}
 	p.offerKeeper("")

@@ -46,7 +46,7 @@ func TestWhatWasCutOffIsGone(t *testing.T) {
 			b.hear(withZxid(proto.PacketProposal, 1, c, 't'))
 		}
 		if decided {
-			b.p.decide(b.p.last)
+			b.p.commitUpTo(b.p.last)
 		}
 		b.commit = nil
 		b.step(LinkDown{Link: 7})
@@ -106,8 +106,8 @@ func TestProposedMembershipIsRemembered(t *testing.T) {
 				b.step(Saved{b.ops})
 			}
 		}
-		if kept != reconfig.Config || b.p.seen != kept || b.p.election.seen != kept {
-			t.Errorf("%s: keeps %v, remembers %v, elects by %v", name, kept, b.p.seen, b.p.election.seen)
+		if kept != reconfig.Config || b.p.proposedConfig != kept || b.p.election.proposedConfig != kept {
+			t.Errorf("%s: keeps %v, remembers %v, elects by %v", name, kept, b.p.proposedConfig, b.p.election.proposedConfig)
 		}
 	}
 }
@@ -169,12 +169,12 @@ func TestHistoryBeginsAnewWithATree(t *testing.T) {
 	b := joined(t)
 	b.hear(decidedPackets(1, 3)...)
 	b.loadsFuzzyTree(proto.NewZxid(2, 6))
-	if b.status.Stage == Broadcast || b.p.current == 2 {
+	if b.status.Stage == Broadcast || b.p.currentEpoch == 2 {
 		t.Error("saves or serves a tree that shows some of 2:6 at 2:5")
 	}
 	b.hear(withZxid(proto.PacketProposal, 2, 6, 't'), withZxid(proto.PacketCommit, 2, 6))
-	if b.p.last != proto.NewZxid(2, 6) || b.p.current != 2 {
-		t.Errorf("its snapshot is of %s, in epoch %d", short(b.p.last), b.p.current)
+	if b.p.last != proto.NewZxid(2, 6) || b.p.currentEpoch != 2 {
+		t.Errorf("its snapshot is of %s, in epoch %d", short(b.p.last), b.p.currentEpoch)
 	}
 	b.hear(packet(proto.PacketUpToDate, -1))
 	if sent := b.take(7); sent[len(sent)-1].Type != proto.PacketAck || sent[len(sent)-1].Zxid != proto.NewZxid(2, 6) {

@@ -21,47 +21,47 @@ import (
 // Nothing reaches the tree before UPTODATE, except after a SNAP: then the tree is the history,
 // and is saved as a snapshot.
 type learner struct {
-	p      *Peer
-	leader int64
-	server int64         // the leader or observer master to connect to
-	dialAt time.Duration // when to dial; 0: already dialled
-	began  time.Duration
-	link   LinkID
-	heard  time.Duration
-	via    string
+	p         *Peer
+	leader    int64
+	server    int64         // the leader or observer master to connect to
+	dialAt    time.Duration // when to dial; 0: already dialled
+	began     time.Duration
+	link      LinkID
+	lastHeard time.Duration
+	via       string
 
 	observer bool
 	offered  *lineage.Lineage // by the leader; nil if it has given none
 	epoch    int64            // offered, and accepted
 	state    learnerState
 	snap     bool       // the tree is the leader's, and is not queued for the disk yet
-	tree     proto.Zxid // the last transaction that has gone into the tree of a SNAP
-	upTo     proto.Zxid // where a DIFF says that the history ends
+	treeZxid proto.Zxid // the last transaction that has gone into the tree of a SNAP
+	diffEnd  proto.Zxid // where a DIFF says that the history ends
 	previous proto.Zxid // of the proposals during synchronisation, for their order
 
-	snapshotEnd lineage.SnapshotEnd // for the note, while snap
-	treeShows   proto.Zxid          // Restored.Shows of the leader's tree
+	snapshotEnd   lineage.SnapshotEnd // for the note, while snap
+	treeFuzzyUpTo proto.Zxid          // Restored.Shows of the leader's tree
 
 	hasNewLeader bool
 	// owesTreeAck says that proposals after NEWLEADER go into the snapshot. The log acknowledges none of those.
 	owesTreeAck bool
 
 	// Received during synchronisation and not logged; the first few are decided.
-	buffered []Entry
-	decided  int
+	buffered          []Entry
+	bufferedCommitted int
 
-	membership *quorum.Config // NEWLEADER's
-	unacked    []proto.Zxid   // queued for the log and not acknowledged yet
-	batchEnd   proto.Zxid     // the last proposal among the packets being processed; only a hint for slice sizes
-	held       []Packet       // waiting for a restore
-	shown      bool
+	membership    *quorum.Config // NEWLEADER's
+	unacked       []proto.Zxid   // queued for the log and not acknowledged yet
+	batchEnd      proto.Zxid     // the last proposal among the packets being processed; only a hint for slice sizes
+	postponed     []Packet       // waiting for a restore
+	servesClients bool
 
 	// For an observer behind a master: the leader that each voter reports.
 	reports   map[int64]report
 	confirmed bool
 	askAt     time.Duration
 
-	signalAt time.Duration // see signalLife
+	keepaliveAt time.Duration // see sendKeepalive
 
 	pings liveness.Uplink
 	ahead proto.Zxid // the leader's last proposal, as of the last ping
@@ -70,17 +70,17 @@ type learner struct {
 type learnerState uint8
 
 const (
-	dialing   learnerState = iota
-	sentInfo               // FOLLOWERINFO
-	sentEpoch              // ACKEPOCH is sent, or waits for the epoch to be saved
-	history                // DIFF, TRUNC or SNAP has come
-	saving                 // the history is complete, and NEWLEADER is acknowledged when all is saved
+	dialing          learnerState = iota
+	sentInfo                      // FOLLOWERINFO
+	sentEpoch                     // ACKEPOCH is sent, or waits for the epoch to be saved
+	receivingHistory              // DIFF, TRUNC or SNAP has come
+	savingHistory                 // the history is complete, and NEWLEADER is acknowledged when all is saved
 	ackedHistory
 	serving
 )
 
 func newLearner(p *Peer, leader int64) *learner {
-	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing, heard: p.now}
+	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing, lastHeard: p.now}
 }
 
 // start dials, once this peer is known to follow.
@@ -101,17 +101,17 @@ func (f *learner) start() {
 		return
 	}
 	f.dialAt = p.now + wait
-	f.heard = f.dialAt
+	f.lastHeard = f.dialAt
 }
 
-// behind handles a leader whose epoch is older than this server's last transaction. A quorum
+// handleStaleLeader handles a leader whose epoch is older than this server's last transaction. A quorum
 // began that later epoch, so the votes may be stale, and the server asks again. If the answer
 // stays the same, the others have lost their data or this server has another ensemble's. It
 // stops then, since the leader would erase its data. Another lineage does not get this far.
-func (f *learner) behind(epoch int64) {
+func (f *learner) handleStaleLeader(epoch int64) {
 	p := f.p
-	if p.backward++; p.backward > 2 {
-		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, but lacks the znodes that this server has from epoch %d, "+keepOrGiveUp,
+	if p.staleLeaders++; p.staleLeaders > 2 {
+		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, but lacks the znodes that this server has from epoch %d, "+dataLossAdvice,
 			f.leader, epoch, p.last.Epoch())
 		return
 	}
@@ -122,9 +122,9 @@ func (f *learner) behind(epoch int64) {
 func (f *learner) dial() {
 	p := f.p
 	f.dialAt = 0
-	m, ok := p.committed.Member(f.server)
-	if !ok && p.seen != nil {
-		m, ok = p.seen.Member(f.server)
+	m, ok := p.committedConfig.Member(f.server)
+	if !ok && p.proposedConfig != nil {
+		m, ok = p.proposedConfig.Member(f.server)
 	}
 	if !ok {
 		p.look(fmt.Sprintf("the elected leader %d is not in the membership", f.leader))
@@ -145,13 +145,13 @@ func (f *learner) leave() {
 
 func (f *learner) linkUp(id LinkID) {
 	p := f.p
-	f.link, f.state, f.heard = id, sentInfo, p.now
-	k := packet(proto.PacketFollowerInfo, epochZxid(max(p.accepted, p.descent.forgottenEpoch(f.leader))))
+	f.link, f.state, f.lastHeard = id, sentInfo, p.now
+	pkt := packet(proto.PacketFollowerInfo, epochZxid(max(p.acceptedEpoch, p.descent.forgottenEpoch(f.leader))))
 	if f.observer {
-		k.Type = proto.PacketObserverInfo
+		pkt.Type = proto.PacketObserverInfo
 	}
-	k.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.versionFor(f.server)})
-	p.send(id, p.descent.withCard(k))
+	pkt.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.versionFor(f.server)})
+	p.send(id, p.descent.withCard(pkt))
 }
 
 // A connection that ends before the leader's first packet counts as refused: a proxy accepts
@@ -170,7 +170,7 @@ func (f *learner) linkDown(ev LinkDown) {
 	f.link = 0
 	if up && f.state == sentInfo && f.server == f.leader && f.p.now < f.began+redialFor {
 		f.state, f.dialAt = dialing, f.p.now+redialPause
-		f.heard = f.dialAt
+		f.lastHeard = f.dialAt
 		return
 	}
 	if up && f.server == f.leader { // the election need not wait for it
@@ -182,14 +182,14 @@ func (f *learner) linkDown(ev LinkDown) {
 	f.p.look("lost the connection to the leader", "leader", f.leader, "via", f.server, "err", ev.Err)
 }
 
-func (f *learner) limit() time.Duration {
+func (f *learner) timeout() time.Duration {
 	switch {
 	case f.state == dialing:
 		// The driver gives up dialling by itself.
 		return f.p.opt.init() + time.Duration(f.p.opt.ConnectLimit)*f.p.opt.Tick
-	case f.state < saving:
+	case f.state < savingHistory:
 		return f.p.opt.init()
-	case f.state == saving:
+	case f.state == savingHistory:
 		return 2 * f.p.opt.init() // a snapshot may be in progress
 	}
 	return f.p.opt.sync()
@@ -205,21 +205,21 @@ func (f *learner) tick() {
 	if f.giveUp() {
 		return
 	}
-	if f.p.now >= f.heard+f.limit() && f.p.restoring == nil && !f.p.detector.Health.Busy {
-		f.p.look(fmt.Sprintf("no response from the leader for %s", f.limit()), "leader", f.leader)
+	if f.p.now >= f.lastHeard+f.timeout() && f.p.restoring == nil && !f.p.detector.Health.Busy {
+		f.p.look(fmt.Sprintf("no response from the leader for %s", f.timeout()), "leader", f.leader)
 		return
 	}
 	f.ask()
-	if f.state == saving {
-		f.signalLife()
+	if f.state == savingHistory {
+		f.sendKeepalive()
 	}
 }
 
-// signalLife sends the leader a vote now and then, while the ACK of NEWLEADER is outstanding. Otherwise the
+// sendKeepalive sends the leader a vote now and then, while the ACK of NEWLEADER is outstanding. Otherwise the
 // leader would drop this learner after initLimit, and begin the same long synchronisation again.
-func (f *learner) signalLife() {
-	if f.p.now >= f.signalAt {
-		f.signalAt = f.p.now + f.p.opt.init()/4
+func (f *learner) sendKeepalive() {
+	if f.p.now >= f.keepaliveAt {
+		f.keepaliveAt = f.p.now + f.p.opt.init()/4
 		f.p.election.send(f.server, f.p.election.current)
 	}
 }
@@ -231,13 +231,13 @@ func (f *learner) wake() time.Duration {
 	if f.dialAt != 0 {
 		return f.dialAt
 	}
-	if f.state == saving {
-		return min(f.signalAt, f.heard+f.limit())
+	if f.state == savingHistory {
+		return min(f.keepaliveAt, f.lastHeard+f.timeout())
 	}
 	if f.state == serving && f.doubts() {
-		return min(f.askAt, f.heard+f.limit())
+		return min(f.askAt, f.lastHeard+f.timeout())
 	}
-	return f.heard + f.limit()
+	return f.lastHeard + f.timeout()
 }
 
 func (f *learner) received(ev Received) {
@@ -247,51 +247,51 @@ func (f *learner) received(ev Received) {
 
 func (f *learner) process(packets []Packet) {
 	p := f.p
-	if len(f.held) > 0 {
-		f.held = append(f.held, packets...)
-		packets, f.held = f.held, nil
+	if len(f.postponed) > 0 {
+		f.postponed = append(f.postponed, packets...)
+		packets, f.postponed = f.postponed, nil
 	}
 	f.batchEnd = lastProposal(packets)
 	for i := range packets {
 		if p.restoring != nil {
-			f.held = append(f.held, packets[i:]...)
+			f.postponed = append(f.postponed, packets[i:]...)
 			return
 		}
-		if err := f.packet(&packets[i]); err != nil {
+		if err := f.handlePacket(&packets[i]); err != nil {
 			p.look(err.Error(), "leader", f.leader)
 		}
 		if p.learn != f || p.out.Stop != nil {
 			return
 		}
 	}
-	f.flush()
+	f.sendAcks()
 	if p.master != nil {
 		p.master.settle()
 	}
-	f.show()
+	f.startServing()
 }
 
-func (f *learner) packet(k *Packet) error {
+func (f *learner) handlePacket(pkt *Packet) error {
 	switch {
-	case k.Type == proto.PacketPing:
-		f.ping(k)
+	case pkt.Type == proto.PacketPing:
+		f.ping(pkt)
 		if f.p.master != nil {
 			f.p.master.ping()
 		}
 		return nil
-	case k.Type == packetLineage:
-		return f.named(k)
+	case pkt.Type == packetLineage:
+		return f.named(pkt)
 	case f.state == sentInfo:
-		return f.leaderInfo(k)
+		return f.handleLeaderInfo(pkt)
 	case f.state == sentEpoch:
-		return f.first(k)
-	case f.state == history || f.state == saving || f.state == ackedHistory:
-		if err := f.synchronise(k); err != nil {
+		return f.beginSync(pkt)
+	case f.state == receivingHistory || f.state == savingHistory || f.state == ackedHistory:
+		if err := f.handleSyncPacket(pkt); err != nil {
 			return err
 		}
 		return f.saveIfComplete()
 	case f.state == serving:
-		return f.broadcast(k)
+		return f.handleBroadcast(pkt)
 	}
-	return fmt.Errorf("the leader sent an unexpected packet of type %d during the handshake", k.Type)
+	return fmt.Errorf("the leader sent an unexpected packet of type %d during the handshake", pkt.Type)
 }

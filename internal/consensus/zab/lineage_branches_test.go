@@ -36,8 +36,8 @@ func TestUnusedEpochOfAMinorityIsReverted(t *testing.T) {
 		})
 		b.p.descent.save(*ofLineage(c.next), c.epoch, nil)
 		first := b.p.out.Disk[0].CurrentEpoch
-		if (first != nil) != c.reverts || (c.reverts && (*first != 4 || b.p.current != 4)) {
-			t.Errorf("%s: currentEpoch is %d, and the disk operations are %+v", c.name, b.p.current, b.p.out.Disk)
+		if (first != nil) != c.reverts || (c.reverts && (*first != 4 || b.p.currentEpoch != 4)) {
+			t.Errorf("%s: currentEpoch is %d, and the disk operations are %+v", c.name, b.p.currentEpoch, b.p.out.Disk)
 		}
 	}
 }

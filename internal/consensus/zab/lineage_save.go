@@ -43,7 +43,7 @@ func (d *descentCheck) save(l lineage.Lineage, epoch int64, then func()) {
 	d.leaveMinority(l, epoch)
 	d.updateLastServed(l)
 	if d.check.Card().Blank() {
-		d.check.ServesWith(p.committed.Lines()) // this spares a new server one more flush
+		d.check.ServesWith(p.committedConfig.Lines()) // this spares a new server one more flush
 	}
 	l = withListRecord(l, p.list.recordToSave())
 	d.file = new(d.check.Take(l, epoch))
@@ -56,11 +56,11 @@ func (d *descentCheck) leaveMinority(next lineage.Lineage, epoch int64) {
 	p, own := d.p, d.check.Lineage()
 	lastLogged := int64(max(p.last, 0).Epoch())
 	leavesUnusedMinority := own.ID != next.ID && own.Origin.IsBeforeSplit(p.last)
-	hasMinorityEpoch := lastLogged < p.current && p.current < epoch
+	hasMinorityEpoch := lastLogged < p.currentEpoch && p.currentEpoch < epoch
 	if !leavesUnusedMinority || !hasMinorityEpoch {
 		return
 	}
-	p.current = lastLogged
+	p.currentEpoch = lastLogged
 	p.disk(DiskOp{CurrentEpoch: &lastLogged}, 0, nil)
 }
 
@@ -70,7 +70,7 @@ func (d *descentCheck) updateLastServed(next lineage.Lineage) {
 	beginsRecovered := next.Origin.Kind == lineage.Recovered && next.ID != d.check.Lineage().ID
 	if beginsRecovered {
 		// After a crash, the voters of the replaced lineage would make these a minority.
-		p.list.Serves(p.list.leaderWith(p.committed))
+		p.list.Serves(p.list.leaderWith(p.committedConfig))
 	}
 	if d.settlesMinority(next) {
 		p.list.Serves(p.list.leader())
@@ -120,7 +120,7 @@ func (d *descentCheck) proposes(entries []Entry) {
 }
 
 func (d *descentCheck) isSoleVoter() bool {
-	return !d.hasOtherVoter(d.p.committed) && !d.hasOtherVoter(d.p.seen)
+	return !d.hasOtherVoter(d.p.committedConfig) && !d.hasOtherVoter(d.p.proposedConfig)
 }
 
 // hasOtherVoter reports whether c, which may be nil, has another voter than this server.

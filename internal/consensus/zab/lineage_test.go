@@ -60,8 +60,8 @@ func TestMembersOfAnotherLineageAreNotAdopted(t *testing.T) {
 		Lineage: ofLineage("x"), Committed: threeVoters()})
 	ev := voteForRestored(3, &Extra{Card: &restoredCard})
 	ev.Config = voters(0x10400000000, 1, 3)
-	if b.step(ev); len(b.p.committed.Members) != 3 {
-		t.Errorf("has the members %s", b.p.committed)
+	if b.step(ev); len(b.p.committedConfig.Members) != 3 {
+		t.Errorf("has the members %s", b.p.committedConfig)
 	}
 }
 

@@ -17,7 +17,7 @@ func TestProposedMembershipHasTheListedAddresses(t *testing.T) {
 	inside := listed
 	inside.Addrs = []quorum.Addr{{Host: "0.0.0.0", QuorumPort: 7, ElectionPort: 8}}
 	b.p.proposed(threeMembers(5<<32 | 1).With(inside))
-	if got, _ := b.p.seen.Member(1); !slices.Equal(got.Addrs, listed.Addrs) {
+	if got, _ := b.p.proposedConfig.Member(1); !slices.Equal(got.Addrs, listed.Addrs) {
 		t.Errorf("server 1 would be dialled at %v, want %v", got.Addrs, listed.Addrs)
 	}
 }

@@ -17,7 +17,7 @@ func (l *leader) keeps(c *quorum.Config) bool {
 
 // addrs returns this server's addresses in the committed membership and in c.
 func (l *leader) addrs(c *quorum.Config) (was, now []quorum.Addr) {
-	a, _ := l.p.committed.Member(l.p.sid)
+	a, _ := l.p.committedConfig.Member(l.p.sid)
 	b, _ := c.Member(l.p.sid)
 	return a.Addrs, b.Addrs
 }
@@ -42,7 +42,7 @@ func (l *leader) found(ev Located) {
 	if ev.Same {
 		l.located = int64(ev.Zxid)
 	}
-	l.advance()
+	l.advanceCommit()
 }
 
 // sameQuorumPorts reports whether each address in now is in was. The lists are sorted by name,

@@ -44,13 +44,13 @@ func (p *Peer) initManaged(st State) {
 	}
 }
 
-func (m *managedMembers) isEmpty() bool { return m.p.last <= 0 && m.p.current == 0 }
+func (m *managedMembers) isEmpty() bool { return m.p.last <= 0 && m.p.currentEpoch == 0 }
 
 func (m *managedMembers) beginAt(z proto.Zxid) {
 	m.p.last = z
 	m.p.logged = z
 	m.p.durable = z
-	m.p.decided = z
+	m.p.lastCommitted = z
 }
 
 // statusFor returns what this server adds to its message for another, or nil.
@@ -58,7 +58,7 @@ func (m *managedMembers) statusFor(sid int64) *managed.BootstrapStatus {
 	if m == nil {
 		return nil
 	}
-	s := m.StatusFor(sid, managed.Data{Epoch: m.p.current, Zxid: m.p.last, Seed: m.p.descent.isSeed()})
+	s := m.StatusFor(sid, managed.Data{Epoch: m.p.currentEpoch, Zxid: m.p.last, Seed: m.p.descent.isSeed()})
 	// Advertise an adopted request too, so that the recovery continues if the server that got the command is wiped.
 	s.ForceNewEnsemble = s.ForceNewEnsemble || m.p.succession.recovering()
 	return s
@@ -78,7 +78,7 @@ func (m *managedMembers) notified(ev Notified) {
 	if ev.Extra != nil {
 		msg.Status = ev.Extra.Bootstrap
 	}
-	needsEcho := m.Receive(ev.From, msg, m.p.committed)
+	needsEcho := m.Receive(ev.From, msg, m.p.committedConfig)
 	if needsEcho && e.looking {
 		e.send(ev.From, e.proposal)
 	}
@@ -109,15 +109,15 @@ func (m *managedMembers) tick() time.Duration {
 func (m *managedMembers) whileServing() {
 	m.Serves()
 	m.tellLeader()
-	if m.p.seen == nil {
-		m.CaughtUp(m.p.committed)
+	if m.p.proposedConfig == nil {
+		m.CaughtUp(m.p.committedConfig)
 	}
 }
 
 // whileEmpty lets a server without data begin to vote, or says why it waits.
 func (m *managedMembers) whileEmpty() (wake time.Duration) {
 	p := m.p
-	why := m.Bootstrap(p.committed, p.election.voters)
+	why := m.Bootstrap(p.committedConfig, p.election.voters)
 	if why != "" {
 		return m.warnLater("this server has no data, so it does not vote and waits for a leader: " + why)
 	}
@@ -127,15 +127,15 @@ func (m *managedMembers) whileEmpty() (wake time.Duration) {
 
 // differsFromList reports whether the committed or a proposed membership is another than the list.
 func (m *managedMembers) differsFromList() bool {
-	list, proposed := m.List().Roles(), m.p.election.seen
-	return m.p.committed.Roles() != list || (proposed != nil && proposed.Roles() != list)
+	list, proposed := m.List().Roles(), m.p.election.proposedConfig
+	return m.p.committedConfig.Roles() != list || (proposed != nil && proposed.Roles() != list)
 }
 
 // quorumsNeeded names the voters of each membership that an election needs. A proposed membership counts
 // too, since it may have been committed.
 func (m *managedMembers) quorumsNeeded() string {
-	text := fmt.Sprintf("a quorum of the servers %v", m.p.committed.Voters())
-	if proposed := m.p.election.seen; proposed != nil {
+	text := fmt.Sprintf("a quorum of the servers %v", m.p.committedConfig.Voters())
+	if proposed := m.p.election.proposedConfig; proposed != nil {
 		text += fmt.Sprintf(" and, since a membership change was interrupted, a quorum of the servers %v",
 			proposed.Voters())
 	}
@@ -211,14 +211,14 @@ func (m *managedMembers) overtaken(c *quorum.Config) bool {
 		return false
 	}
 	p := m.p
-	isNewer := c.Version > p.committed.Version && (p.seen == nil || c.Version > p.seen.Version)
+	isNewer := c.Version > p.committedConfig.Version && (p.proposedConfig == nil || c.Version > p.proposedConfig.Version)
 	return isManagedVersion(c) && isNewer
 }
 
 // beginsEnsemble reports whether this leader would be the first of a managed ensemble.
 func (l *leader) beginsEnsemble() bool {
 	p := l.p
-	return p.managed != nil && p.committed.Version == 0 && !p.descent.wasServed()
+	return p.managed != nil && p.committedConfig.Version == 0 && !p.descent.wasServed()
 }
 
 // awaitedVoters returns the voters that must still reach a stage, beyond a quorum, before this leader goes
@@ -231,7 +231,7 @@ func (l *leader) awaitedVoters(stage learnerStage) []int64 {
 	hasReached := func(id int64) bool {
 		return slices.ContainsFunc(l.learners, func(f *learnerLink) bool { return f.sid == id && f.stage >= stage })
 	}
-	return p.managed.AwaitedVoters(p.committed, p.last > 0, hasReached)
+	return p.managed.AwaitedVoters(p.committedConfig, p.last > 0, hasReached)
 }
 
 // proposeMembers asks the driver for the next reconfig towards the list, if one is due.
@@ -241,10 +241,10 @@ func (l *leader) proposeMembers() {
 		return
 	}
 	follows := func(id int64) bool {
-		isUpToDate := func(f *learnerLink) bool { return f.sid == id && f.stage == isServed }
+		isUpToDate := func(f *learnerLink) bool { return f.sid == id && f.stage == sentUpToDate }
 		return id == p.sid || slices.ContainsFunc(l.learners, isUpToDate)
 	}
-	next := p.managed.Propose(p.committed, follows)
+	next := p.managed.Propose(p.committedConfig, follows)
 	if next != nil && next.Version == 0 {
 		next = next.With(p.self) // the list may have a wildcard for this server, which the others cannot dial
 	}

@@ -47,7 +47,7 @@ func (m *managedMembers) describeReconfigBlockers(s *LineageStatus) {
 		if f.stage == isNew || f.sid < 0 {
 			continue
 		}
-		if p.committed.IsVoter(f.sid) && m.Unmanaged(f.sid) {
+		if p.committedConfig.IsVoter(f.sid) && m.Unmanaged(f.sid) {
 			s.Fixed = max(s.Fixed, f.sid)
 		}
 		if m.NoDowngradeGuard(f.sid) {
@@ -61,7 +61,7 @@ func (m *managedMembers) describeReconfigBlockers(s *LineageStatus) {
 
 // describeOtherData adds to s what an empty server knows of the other voters' data.
 func (m *managedMembers) describeOtherData(s *LineageStatus) {
-	served, unresponsive := m.OtherData(m.p.committed, m.p.election.voters)
+	served, unresponsive := m.OtherData(m.p.committedConfig, m.p.election.voters)
 	if len(served) > 0 {
 		s.HasData = served[0]
 	}
@@ -74,7 +74,7 @@ func (m *managedMembers) describeOtherData(s *LineageStatus) {
 func (m *managedMembers) explainEmptyVoters() string {
 	p := m.p
 	mayVote := func(id int64) bool { return id == p.sid || p.election.lost[id] || !m.WaitsForData(id) }
-	if p.descent.isSeed() || p.committed.Quorum(mayVote) {
+	if p.descent.isSeed() || p.committedConfig.Quorum(mayVote) {
 		return ""
 	}
 	return "too many voters have no data, so they do not vote (no quorum). If their volumes are permanently lost, " +

@@ -33,12 +33,12 @@ func TestServerWithoutDataVotesForTheBestData(t *testing.T) {
 	survivor := managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 5, ForceNewEnsemble: true}
 	newer := managed.BootstrapStatus{Epoch: 4, Zxid: 4<<32 | 7}
 	b.tells(1, survivor)
-	if v, votes := b.p.election.cast[3]; votes {
+	if v, votes := b.p.election.roundVotes[3]; votes {
 		t.Fatalf("it votes for %d before it has heard server 2", v.leader)
 	}
 	b.tells(2, newer)
 	b.tells(1, survivor)
-	if v, votes := b.p.election.cast[3]; votes {
+	if v, votes := b.p.election.roundVotes[3]; votes {
 		t.Fatalf("it votes for %d, which lacks a write", v.leader)
 	}
 	b.tells(2, newer)
@@ -108,7 +108,7 @@ func TestManagedServerTakesOnlyReconfigs(t *testing.T) {
 	b := newManaged(t, true)
 	for _, c := range []struct{ told, want int64 }{{5 << 32, 0}, {5<<32 | 1, 5<<32 | 1}} {
 		b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: threeMembers(c.told)})
-		if got := b.p.committed.Version; got != c.want {
+		if got := b.p.committedConfig.Version; got != c.want {
 			t.Errorf("told of version %x, it has %x", c.told, got)
 		}
 	}
@@ -116,7 +116,7 @@ func TestManagedServerTakesOnlyReconfigs(t *testing.T) {
 
 func TestLeaderProposesOnlyAmongManagedVoters(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
-	b.p.committed = threeMembers(0)
+	b.p.committedConfig = threeMembers(0)
 	b.p.initManaged(State{Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 2, List: threeMembers(0)}}})
 	proposes := func() bool {
 		b.now += time.Second
@@ -173,7 +173,7 @@ func TestEmptyServerSaysWhoMayHaveData(t *testing.T) {
 
 func TestManagedServerFollowsAFixedList(t *testing.T) {
 	b := newManaged(t, true)
-	b.p.committed = threeMembers(5<<32 | 1)
+	b.p.committedConfig = threeMembers(5<<32 | 1)
 	for list, want := range map[*quorum.Config]int64{threeMembers(0): 0, voters(0, 1, 2, 3, 4): 5<<32 | 1} {
 		b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: list})
 		if got := b.p.versionFor(1); got != want {
@@ -187,8 +187,8 @@ func TestLeaderYieldsToARecovery(t *testing.T) {
 	b := reigning(t, threeMembers(1<<32), nil)
 	b.p.initManaged(State{Managed: &Managed{DesiredMembers: quorum.DesiredMembers{Self: 2, List: threeMembers(0)}}})
 	b.step(Notified{From: 1, Note: proto.Notification{State: proto.Leading, Leader: 1}, Config: voters(2<<32|1, 1)})
-	if b.p.lead != nil || b.p.committed.IsVoter(2) {
-		t.Errorf("it is %v, with the members %s", b.p.role, b.p.committed.Roles())
+	if b.p.lead != nil || b.p.committedConfig.IsVoter(2) {
+		t.Errorf("it is %v, with the members %s", b.p.role, b.p.committedConfig.Roles())
 	}
 }
 
@@ -220,7 +220,7 @@ func TestFollowerRepeatsItsListDuringAResize(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := servingLearner(t)
 			desired := quorum.DesiredMembers{Self: 1, List: tc.list}
-			if tc.list.Roles() != b.p.committed.Roles() {
+			if tc.list.Roles() != b.p.committedConfig.Roles() {
 				desired.State = quorum.ListPending
 			}
 			b.p.initManaged(State{Managed: &Managed{DesiredMembers: desired}})

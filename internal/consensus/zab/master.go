@@ -29,7 +29,7 @@ func (m *master) leave() {
 }
 
 func (m *master) received(ev Received) {
-	f := m.heard(ev.Link)
+	f := m.recordHeard(ev.Link)
 	for i := range ev.Packets {
 		if m.byLink[ev.Link] != f || f == nil {
 			return // an earlier packet ended the link
@@ -41,7 +41,7 @@ func (m *master) received(ev Received) {
 func (m *master) packet(f *learnerLink, k *Packet) {
 	switch {
 	case f.stage == isNew:
-		why := m.introduce(f, k)
+		why := m.readLearnerInfo(f, k)
 		if why == "" && !f.observer {
 			why = "it connected as a follower, but an observer master accepts only observers"
 		}
@@ -50,9 +50,9 @@ func (m *master) packet(f *learnerLink, k *Packet) {
 			return
 		}
 		f.stage = hasInfo
-		m.offer(f, m.p.epoch)
+		m.sendLeaderInfo(f, m.p.epoch)
 	case f.stage == hasInfo:
-		if _, why := f.position(k); why != "" {
+		if _, why := f.readAckEpoch(k); why != "" {
 			m.drop(f, why)
 			return
 		}
@@ -83,10 +83,10 @@ func (m *master) pass(f *learnerLink, k *Packet) {
 func (m *master) bringReady() {
 	p := m.p
 	for _, f := range m.learners {
-		if f.stage != hasEpoch || f.probing || int64(f.last.Epoch()) == p.epoch && f.last > p.decided {
+		if f.stage != ackedEpoch || f.probing || int64(f.last.Epoch()) == p.epoch && f.last > p.lastCommitted {
 			continue
 		}
-		m.bringTo(f, p.historyTo(p.decided), nil)
+		m.syncLearnerTo(f, p.historyTo(p.lastCommitted), nil)
 	}
 }
 
@@ -96,7 +96,7 @@ func (m *master) probed(ev Probed) {
 		return
 	}
 	f.probing = false
-	m.bringTo(f, m.p.historyTo(m.p.decided), &ev)
+	m.syncLearnerTo(f, m.p.historyTo(m.p.lastCommitted), &ev)
 }
 
 // ack handles an observer's ACK of NEWLEADER. Observers acknowledge nothing else.
@@ -104,9 +104,9 @@ func (m *master) ack(f *learnerLink, z proto.Zxid) {
 	switch {
 	case z != epochZxid(m.p.epoch):
 		m.drop(f, fmt.Sprintf("it acknowledged %s, and is an observer", z))
-	case f.stage == inSync:
-		f.stage = hasAcked
-		m.upToDate(f)
+	case f.stage == sentNewLeader:
+		f.stage = ackedNewLeader
+		m.sendUpToDate(f)
 	}
 }
 
@@ -133,7 +133,7 @@ func (m *master) flush() {
 	for _, f := range m.learners {
 		if f.forward {
 			m.p.send(f.link, m.queue...)
-			f.sentUpTo = m.p.decided
+			f.sentUpTo = m.p.lastCommitted
 		}
 	}
 	m.queue = nil
@@ -158,12 +158,12 @@ func (m *master) settle() {
 // packet as a sign that the leader hears of their sessions.
 func (m *master) ping() {
 	m.flush()
-	z := m.p.decided
+	z := m.p.lastCommitted
 	if m.p.learn.pings.Beats {
 		z = m.p.last // see failureDetector.retreat
 	}
 	for _, f := range m.learners {
-		if f.stage >= inSync {
+		if f.stage >= sentNewLeader {
 			m.sendPing(f, z, m.p.learn.pings.Last, m.p.detector.Lease.Received)
 		}
 	}
@@ -179,7 +179,7 @@ type masters struct {
 
 // next returns the next server to ask. round reports that all have been tried.
 func (l *masters) next(p *Peer) (sid int64, round bool) {
-	if v := p.committed.Voters(); !slices.Equal(v, l.voters) {
+	if v := p.committedConfig.Voters(); !slices.Equal(v, l.voters) {
 		l.voters, l.order, l.at = v, slices.Clone(v), 0
 		p.opt.Rand.Shuffle(len(l.order), func(i, j int) { l.order[i], l.order[j] = l.order[j], l.order[i] })
 	}

@@ -95,7 +95,7 @@ func (r *roster) admit(f *learnerLink, k *Packet) (why string) {
 	}
 	take, changed := r.naming.Admitted(d.check.Card(), card)
 	if take != nil {
-		d.save(*take, r.p.current, r.tell)
+		d.save(*take, r.p.currentEpoch, r.tell)
 	} else if changed {
 		r.tell()
 	}
@@ -123,7 +123,7 @@ func lineagePacket(l lineage.Lineage) Packet {
 // tell gives this server's lineage to the learners that were synchronised with an earlier one.
 func (r *roster) tell() {
 	for _, f := range r.learners {
-		if k := r.offered(f); k != nil && f.stage >= inSync {
+		if k := r.offered(f); k != nil && f.stage >= sentNewLeader {
 			r.p.send(f.link, k...)
 		}
 	}
@@ -153,8 +153,8 @@ func (r *roster) syncIdentities(f *learnerLink, plan SyncPlan, log *Probed) []pr
 	return []proto.ClientInfo{{Scheme: afterScheme, User: after.String()}}
 }
 
-// name proposes an id, once descent.Naming allows it. An oracle is no substitute for the quorum of cards.
-func (l *leader) name() {
+// proposeLineageID proposes an id, once descent.Naming allows it. An oracle is no substitute for the quorum of cards.
+func (l *leader) proposeLineageID() {
 	p, d := l.p, &l.p.descent
 	if d.check == nil {
 		return
@@ -162,12 +162,12 @@ func (l *leader) name() {
 	var cards []lineage.Card
 	heard := []int64{p.sid}
 	for _, f := range l.learners {
-		if f.lineage.card != nil && f.stage >= hasEpoch {
+		if f.lineage.card != nil && f.stage >= ackedEpoch {
 			cards = append(cards, *f.lineage.card)
 			heard = append(heard, f.sid)
 		}
 	}
-	isQuorum := quorum.Reached(func(sid int64) bool { return slices.Contains(heard, sid) }, p.committed, p.seen)
+	isQuorum := quorum.Reached(func(sid int64) bool { return slices.Contains(heard, sid) }, p.committedConfig, p.proposedConfig)
 	draw := func() string { return fmt.Sprintf("%016x", p.opt.Rand.Uint64()) }
 	proposal, ok := l.naming.Propose(d.check.Card(), cards, isQuorum, l.newEpoch, draw)
 	if !ok {
@@ -203,14 +203,14 @@ func (l *leader) settleName() {
 		return
 	}
 	own := d.check.Card()
-	has := func(f *learnerLink) bool { return f.stage >= hasAcked && f.lineage.has == own.ID }
+	has := func(f *learnerLink) bool { return f.stage >= ackedNewLeader && f.lineage.has == own.ID }
 	holders := []int64{p.sid}
 	for _, f := range l.learners {
 		if has(f) {
 			holders = append(holders, f.sid)
 		}
 	}
-	next, changed := l.naming.Settle(own, holders, l.quorums(has))
+	next, changed := l.naming.Settle(own, holders, l.hasQuorums(has))
 	if !changed {
 		return
 	}
@@ -235,7 +235,7 @@ func (f *learner) named(k *Packet) error {
 		return errors.New("the leader sent its lineage ID at an unexpected point in the handshake")
 	}
 	f.offered = &l
-	if f.state > history && !f.awaitsQuorum() {
+	if f.state > receivingHistory && !f.awaitsQuorum() {
 		f.takeLineage()
 	}
 	return nil

@@ -16,19 +16,19 @@ func (p *Peer) logs() bool { return !p.opt.NoLog || p.role != proto.Observing }
 // keeps them in memory. A server that has become a voter must save them first; then it returns
 // false.
 func (p *Peer) saveVolatile() bool {
-	if p.decided <= p.logged {
+	if p.lastCommitted <= p.logged {
 		// It was a voter until lately, and has acknowledged what the disk has.
 		p.truncate(p.logged)
 		p.volatile, p.durable = false, p.last
 		return true
 	}
-	p.truncate(p.decided)
+	p.truncate(p.lastCommitted)
 	if p.observer() {
 		return true
 	}
 	p.volatile = false
 	p.disk(DiskOp{Snapshot: true}, 0, nil)
-	p.marks = append(p.marks, mark{op: p.ops, zxid: p.decided, snap: true})
+	p.diskWaiters = append(p.diskWaiters, diskWaiter{op: p.opsIssued, zxid: p.lastCommitted, snap: true})
 	return false
 }
 

@@ -15,8 +15,8 @@ import (
 // checkOwnLine returns an error if an election message shows that this server, which is to observe, would act as a
 // voter. It judges only a server that has never joined. The lists of a member differ while its role is edited.
 func (p *Peer) checkOwnLine(ev Notified) error {
-	own, listed := p.committed.Member(p.sid)
-	isNew := p.last <= 0 && p.current == 0
+	own, listed := p.committedConfig.Member(p.sid)
+	isNew := p.last <= 0 && p.currentEpoch == 0
 	observes := own.Observer || p.opt.MeantToObserve
 	if !listed || !isNew || !observes || p.managed != nil {
 		return nil
@@ -43,7 +43,7 @@ func (p *Peer) checkOwnLine(ev Notified) error {
 // keepsOwnList reports whether this server ignores a reconfig among the others. An observer with a fixed list does.
 // With their list it would lose its line and become a follower, or take the place of a new member with its id.
 func (p *Peer) keepsOwnList(c *quorum.Config) bool {
-	own, _ := p.committed.Member(p.sid)
+	own, _ := p.committedConfig.Member(p.sid)
 	theirs, listed := c.Member(p.sid)
 	namesThisServer := listed && own.SamePlace(theirs)
 	return own.Observer && !p.takesVersion(c) && !namesThisServer

@@ -79,8 +79,8 @@ func TestUnlistedObserverBesideAReconfig(t *testing.T) {
 				withZxid(proto.PacketNewLeader, 1, 0), packet(proto.PacketUpToDate, -1), reconfig} {
 				b.says(7, k)
 			}
-			if adopted := b.p.committed.Version != 0; b.status.Role != tt.want || adopted != tt.adopts {
-				t.Errorf("the role is %v, and the members are\n%v", b.status.Role, b.p.committed)
+			if adopted := b.p.committedConfig.Version != 0; b.status.Role != tt.want || adopted != tt.adopts {
+				t.Errorf("the role is %v, and the members are\n%v", b.status.Role, b.p.committedConfig)
 			}
 		})
 	}

@@ -22,8 +22,8 @@ func TestOlderApacheJoinsUnderLoad(t *testing.T) {
 		t.Errorf("sent %s, want %s", got, want)
 	}
 	b.says(9, withZxid(proto.PacketAck, 1, 2), withZxid(proto.PacketAck, 1, 3))
-	if got := b.types(9); got != "" || b.p.decided != proto.NewZxid(1, 2) {
-		t.Errorf("early acknowledgements counted: sent %q, decided %s", got, short(b.p.decided))
+	if got := b.types(9); got != "" || b.p.lastCommitted != proto.NewZxid(1, 2) {
+		t.Errorf("early acknowledgements counted: sent %q, decided %s", got, short(b.p.lastCommitted))
 	}
 	b.says(9, withZxid(proto.PacketAck, 1, 0))
 	b.acked(9, 3)

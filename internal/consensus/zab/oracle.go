@@ -34,11 +34,11 @@ func (o *oracle) agrees(now time.Duration) bool { return now < o.until }
 
 // alone reports whether this server may be elected without the other voter.
 func (e *election) alone(now time.Duration) bool {
-	if !e.oracle.agrees(now) || e.proposal.leader != e.sid || !e.backs(e.sid) {
+	if !e.oracle.agrees(now) || e.proposal.leader != e.sid || !e.supports(e.sid) {
 		return false
 	}
-	for _, c := range []*quorum.Config{e.committed, e.seen} {
-		if c == nil || c.Quorum(e.backs) {
+	for _, c := range []*quorum.Config{e.committedConfig, e.proposedConfig} {
+		if c == nil || c.Quorum(e.supports) {
 			continue
 		}
 		if _, two := c.Partner(e.sid); !two {
@@ -51,12 +51,12 @@ func (e *election) alone(now time.Duration) bool {
 // leadsPair reports whether b comes from one of two voters and says that it leads. That is
 // enough: it may lead alone, or this server completes the quorum.
 func (e *election) leadsPair(from int64, b ballot) bool {
-	return b.state == proto.Leading && b.leader == from && e.committed.IsPair()
+	return b.state == proto.Leading && b.leader == from && e.committedConfig.IsPair()
 }
 
-// without reports whether this leader may do without the other voter of a membership.
+// oracleAllowsAlone reports whether this leader may do without the other voter of a membership.
 // Before it serves it waits for one that is about to come.
-func (l *leader) without(c *quorum.Config) bool {
+func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 	if !l.p.election.oracle.agrees(l.p.now) {
 		return false
 	}
@@ -65,7 +65,7 @@ func (l *leader) without(c *quorum.Config) bool {
 		return false
 	}
 	for _, f := range l.learners {
-		if f.sid == other && (f.stage >= hasAcked || !l.serving) {
+		if f.sid == other && (f.stage >= ackedNewLeader || !l.serving) {
 			return false
 		}
 	}
@@ -74,14 +74,14 @@ func (l *leader) without(c *quorum.Config) bool {
 
 // continueAlone does the work that waited for the other voter, if the oracle allows it.
 func (l *leader) continueAlone() {
-	if !l.without(l.p.committed) {
+	if !l.oracleAllowsAlone(l.p.committedConfig) {
 		l.alone = false
 		return
 	}
 	l.checkInfos()
 	l.checkEpochs()
 	l.checkNewLeader()
-	l.advance()
+	l.advanceCommit()
 	if l.serving && !l.alone {
 		l.alone = true
 		l.p.line(true, "leading alone: the other voter does not follow, and the oracle allows it")
@@ -92,8 +92,8 @@ func (l *leader) continueAlone() {
 // voter, which may have begun one of its own. One server uses odd epochs and the other even
 // ones, so no zxid is used twice.
 func (l *leader) aloneEpoch(least int64) int64 {
-	other, two := l.p.committed.Partner(l.p.sid)
-	if !two || !l.without(l.p.committed) {
+	other, two := l.p.committedConfig.Partner(l.p.sid)
+	if !two || !l.oracleAllowsAlone(l.p.committedConfig) {
 		return least
 	}
 	odd := int64(0)

@@ -11,7 +11,7 @@ import (
 
 func (b *bench) decidedIs(counter uint32, when string) {
 	b.t.Helper()
-	if z := b.p.decided; z.Counter() != counter {
+	if z := b.p.lastCommitted; z.Counter() != counter {
 		b.t.Errorf("%s: %s is decided, want counter %x", when, short(z), counter)
 	}
 }

@@ -25,65 +25,65 @@ type Peer struct {
 
 	started time.Duration // the time of the first step
 
-	committed, seen *quorum.Config // seen is nil unless newer than committed
+	committedConfig, proposedConfig *quorum.Config // seen is nil unless newer than committed
 
-	accepted, current int64
-	promised          int64 // the latest epoch that another voter is known to have accepted
-	refusedTruncation refusedTruncation
-	remotes           map[int64]*remote // by sid
-	warned            map[string]bool   // see warnOnce
-	self              quorum.Member     // this server, as others know it: see learnName
-	descent           descentCheck
-	succession        succession
-	lineageStatus     LineageStatus // the last in Out
+	acceptedEpoch, currentEpoch int64
+	peerAcceptedEpoch           int64 // the latest epoch that another voter is known to have accepted
+	refusedTruncation           refusedTruncation
+	remotes                     map[int64]*remote // by sid
+	warned                      map[string]bool   // see warnOnce
+	self                        quorum.Member     // this server, as others know it: see learnName
+	descent                     descentCheck
+	succession                  succession
+	lineageStatus               LineageStatus // the last in Out
 
-	last    proto.Zxid // last logged or queued for the log
-	logged  proto.Zxid // the same without volatile transactions
-	durable proto.Zxid // of those, what survives a crash
-	decided proto.Zxid // committed by a quorum, and handed to the tree
-	pending []Entry    // decided < zxid <= last
-	shows   proto.Zxid // the tree includes parts of the transactions up to here: see learner.show
-	window  window
+	last          proto.Zxid // last logged or queued for the log
+	logged        proto.Zxid // the same without volatile transactions
+	durable       proto.Zxid // of those, what survives a crash
+	lastCommitted proto.Zxid // committed by a quorum, and handed to the tree
+	pending       []Entry    // decided < zxid <= last
+	fuzzyUpTo     proto.Zxid // the tree includes parts of the transactions up to here: see learner.show
+	window        window
 
 	// The tree holds what the log does not: a SNAP was loaded that is not yet on
 	// disk.
 	treeDirty bool
 
-	ops, saved uint64 // disk operations given out, and done
-	marks      []mark // what waits for them, in order
-	restoring  *restoring
-	renewal    renewal
-	digest     *digestCheck
-	managed    *managedMembers // nil: see State.Managed
-	list       fixedList
+	opsIssued, opsDone uint64       // disk operations given out, and done
+	diskWaiters        []diskWaiter // what waits for them, in order
+	restoring          *restoring
+	renewal            renewal
+	digest             *digestCheck
+	managed            *managedMembers // nil: see State.Managed
+	list               fixedList
 
-	role     proto.PeerState
-	stage    Stage
-	settling bool // looking, but not voting until the disk operations are done
-	election *election
-	lead     *leader
-	learn    *learner
-	master   *master // beside learn, of a follower that serves observers
-	masters  masters
-	lookAt   time.Duration // no election begins before
-	backward int           // how often in a row the elected leader was behind this server: see learner.behind
-	volatile bool          // tree and history are past what the disk has: NoLog
-	heir     int64         // the sid that a leader votes for when it hands over; 0: none
-	heirEnds time.Duration // when that vote is withdrawn
-	next     *vote         // the leader that a reconfig has named: there is no election
-	epoch    int64         // agreed with the current leader
-	tookRole time.Duration
+	role         proto.PeerState
+	stage        Stage
+	settling     bool // looking, but not voting until the disk operations are done
+	election     *election
+	lead         *leader
+	learn        *learner
+	master       *master // beside learn, of a follower that serves observers
+	masters      masters
+	lookAt       time.Duration // no election begins before
+	staleLeaders int           // how often in a row the elected leader was behind this server: see learner.behind
+	volatile     bool          // tree and history are past what the disk has: NoLog
+	heir         int64         // the sid that a leader votes for when it hands over; 0: none
+	heirEnds     time.Duration // when that vote is withdrawn
+	appointed    *vote         // the leader that a reconfig has named: there is no election
+	epoch        int64         // agreed with the current leader
+	tookRole     time.Duration
 
 	keeperLacking string // why Keeper's operations are not offered, as last logged
 	detector      failureDetector
 }
 
 // refusedTruncation names the server and epoch that asked for a truncation which this server
-// could not do. It asks for a SNAP next time: see leaderInfo. The zero value means none.
+// could not do. It asks for a SNAP next time: see handleLeaderInfo. The zero value means none.
 type refusedTruncation struct{ server, epoch int64 }
 
-// mark is work that waits for a disk operation.
-type mark struct {
+// diskWaiter is work that waits for a disk operation.
+type diskWaiter struct {
 	op   uint64
 	zxid proto.Zxid // of an append: its last; of a snapshot: what it holds
 	snap bool
@@ -94,29 +94,29 @@ type mark struct {
 func New(opt Options, st State) *Peer {
 	opt.defaults()
 	p := &Peer{
-		opt:       opt,
-		sid:       st.Sid,
-		started:   never,
-		committed: st.Committed,
-		accepted:  st.AcceptedEpoch,
-		current:   st.CurrentEpoch,
-		remotes:   map[int64]*remote{},
-		warned:    map[string]bool{},
-		last:      st.LastZxid,
-		logged:    st.LastZxid,
-		durable:   st.LastZxid,
-		decided:   st.LastZxid,
-		shows:     st.Shows,
-		window:    window{max: opt.Window, maxBytes: opt.WindowBytes},
-		settling:  true,
+		opt:             opt,
+		sid:             st.Sid,
+		started:         never,
+		committedConfig: st.Committed,
+		acceptedEpoch:   st.AcceptedEpoch,
+		currentEpoch:    st.CurrentEpoch,
+		remotes:         map[int64]*remote{},
+		warned:          map[string]bool{},
+		last:            st.LastZxid,
+		logged:          st.LastZxid,
+		durable:         st.LastZxid,
+		lastCommitted:   st.LastZxid,
+		fuzzyUpTo:       st.Shows,
+		window:          window{max: opt.Window, maxBytes: opt.WindowBytes},
+		settling:        true,
 	}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
-		p.seen = st.Seen
+		p.proposedConfig = st.Seen
 	}
 	p.window.load(st.Tail, p.last)
-	p.self, _ = p.committed.Member(p.sid)
+	p.self, _ = p.committedConfig.Member(p.sid)
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
-	p.election.membership(p.committed, p.seen)
+	p.election.membership(p.committedConfig, p.proposedConfig)
 	p.election.echoes = p.echoes
 	p.election.observes = p.runsAsObserver
 
@@ -139,7 +139,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	if p.started == never {
 		p.started = p.now
 	}
-	p.begin()
+	p.resetOut()
 	p.detector.beginStep()
 	switch ev := ev.(type) {
 	case Tick:
@@ -162,9 +162,9 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		p.received(ev)
 	case Takes:
 		if p.lead != nil {
-			p.lead.takes(ev)
+			p.lead.extendForTransfer(ev)
 		} else if p.master != nil {
-			p.master.heard(ev.Link)
+			p.master.recordHeard(ev.Link)
 		}
 	case Saved:
 		p.save(ev.Ops)
@@ -205,13 +205,13 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	default:
 		panic(fmt.Sprintf("zab: unknown event %T", ev))
 	}
-	p.time()
+	p.runDueWork()
 	return &p.out
 }
 
-// begin clears the previous output. It reuses only the outermost slices; the driver may keep
+// resetOut clears the previous output. It reuses only the outermost slices; the driver may keep
 // the inner ones.
-func (p *Peer) begin() {
+func (p *Peer) resetOut() {
 	o := &p.out
 	clear(o.Commit)
 	clear(o.Disk)
@@ -220,8 +220,8 @@ func (p *Peer) begin() {
 		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0], Failed: o.Failed[:0], Log: o.Log[:0]}
 }
 
-// time does the work that is due and sets Out.Wake.
-func (p *Peer) time() {
+// runDueWork does the work that is due and sets Out.Wake.
+func (p *Peer) runDueWork() {
 	if p.out.Stop != nil {
 		return
 	}
@@ -292,7 +292,7 @@ func (p *Peer) linkDown(ev LinkDown) {
 	case p.learn != nil && p.learn.link == ev.Link:
 		p.learn.linkDown(ev)
 	case p.master != nil:
-		p.master.left(ev)
+		p.master.forgetLink(ev)
 	}
 }
 

@@ -65,9 +65,9 @@ func TestPlanSync(t *testing.T) {
 		}
 		l := leader{roster: roster{p: &Peer{window: w}}}
 		if tt.last == "" {
-			l.history = w.last()
+			l.historyEnd = w.last()
 		} else {
-			l.history = zxids(tt.last)[0]
+			l.historyEnd = zxids(tt.last)[0]
 		}
 		p := zxids(tt.learner)[0]
 		plan := PlanSync(p, l.available(), false, true, nil)

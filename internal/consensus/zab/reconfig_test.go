@@ -59,8 +59,8 @@ func TestReconfigNeedsBothQuorums(t *testing.T) {
 		{4, 4, 4, "a quorum of the members has 1:4"},
 	} {
 		b.acked(s.link, s.acks)
-		if b.p.decided.Counter() != s.decided {
-			t.Errorf("%s: %s is committed", s.why, short(b.p.decided))
+		if b.p.lastCommitted.Counter() != s.decided {
+			t.Errorf("%s: %s is committed", s.why, short(b.p.lastCommitted))
 		}
 	}
 }
@@ -103,8 +103,8 @@ func TestReconfigNamesAnHeir(t *testing.T) {
 			for _, link := range tt.acks {
 				b.acked(link, 2)
 			}
-			if tt.heir != 2 && b.p.decided != z {
-				t.Errorf("commits %s, though another leads", short(b.p.decided))
+			if tt.heir != 2 && b.p.lastCommitted != z {
+				t.Errorf("commits %s, though another leads", short(b.p.lastCommitted))
 			}
 			sent := slices.DeleteFunc(b.take(1), func(k Packet) bool { return k.Type == proto.PacketCommit })
 			if len(sent) != 1 || sent[0].Type != proto.PacketCommitAndActivate || int64(binary.BigEndian.Uint64(sent[0].Data)) != tt.heir {
@@ -141,13 +141,13 @@ func TestReconfigWaitsForNames(t *testing.T) {
 	b.ops++
 	b.step(Saved{b.ops})
 	b.acked(1, 3)
-	if b.p.decided != z-1 {
-		t.Errorf("%s is committed before the answer", short(b.p.decided))
+	if b.p.lastCommitted != z-1 {
+		t.Errorf("%s is committed before the answer", short(b.p.lastCommitted))
 	}
 	b.step(Located{Zxid: z - 1, Same: true}) // to another question
 	b.step(Located{Zxid: z, Same: true})
-	if b.p.decided != z+1 || b.looks() {
-		t.Errorf("%s is committed, %+v", short(b.p.decided), b.status)
+	if b.p.lastCommitted != z+1 || b.looks() {
+		t.Errorf("%s is committed, %+v", short(b.p.lastCommitted), b.status)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestReconfigMovesTheOnlyVoter(t *testing.T) {
 		b.now += 500 * time.Millisecond
 		b.step(Tick{})
 	}
-	if b.p.committed != alone || b.p.lead == reign {
+	if b.p.committedConfig != alone || b.p.lead == reign {
 		t.Errorf("still leads on the old port: %+v", b.status)
 	}
 }
@@ -173,7 +173,7 @@ func TestReconfigMovesTheOnlyVoter(t *testing.T) {
 func TestReconfigBeginsAnEpoch(t *testing.T) {
 	b := leading(t)
 	b.p.opt.Reconfig = true
-	next := &quorum.Config{Version: int64(proto.NewZxid(1, 1)), Members: append([]quorum.Member(nil), b.p.committed.Members...)}
+	next := &quorum.Config{Version: int64(proto.NewZxid(1, 1)), Members: append([]quorum.Member(nil), b.p.committedConfig.Members...)}
 	for id := int64(4); id <= 5; id++ {
 		m := next.Members[0]
 		m.ID = id
@@ -186,8 +186,8 @@ func TestReconfigBeginsAnEpoch(t *testing.T) {
 		t.Errorf("a quorum of the old members has it: %d are committed, sent is %v", len(out.Commit), out.Send)
 	}
 	b.acked(2, 1)
-	if b.p.committed != next {
-		t.Errorf("a quorum of both has it, and the members are %v", b.p.committed)
+	if b.p.committedConfig != next {
+		t.Errorf("a quorum of both has it, and the members are %v", b.p.committedConfig)
 	}
 }
 
@@ -206,8 +206,8 @@ func TestRemovedMembersAreNotWaitedFor(t *testing.T) {
 	b.acked(5, 2)
 	b.propose(3)
 	b.acked(5, 3)
-	if b.looks() || b.p.decided != z+2 {
-		t.Errorf("committed is %s, %+v", short(b.p.decided), b.status)
+	if b.looks() || b.p.lastCommitted != z+2 {
+		t.Errorf("committed is %s, %+v", short(b.p.lastCommitted), b.status)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestVoterOfTheNextMembershipIsHeard(t *testing.T) {
 		}
 		e.begin(now, own)
 		if id == 4 { // it has heard them before they did
-			e.cast[2], e.cast[3] = ballot{vote: own}, ballot{vote: own}
+			e.roundVotes[2], e.roundVotes[3] = ballot{vote: own}, ballot{vote: own}
 		}
 		servers[id] = e
 	}
@@ -289,11 +289,11 @@ func TestMembershipNeverGoesBack(t *testing.T) {
 		}
 		b.votes = nil
 		out := b.p.Step(b.now, Received{Link: 7, Packets: append(list, withZxid(proto.PacketCommitAndActivate, 1, 1, 0, 0, 0, 0, 0, 0, 0, 2))})
-		if b.p.committed.Version != want || (out.Membership != nil) != (want != version) || len(out.Votes) != 0 || b.looks() {
-			t.Errorf("from %x: committed is %x, kept %v, votes %v", version, b.p.committed.Version, out.Membership, out.Votes)
+		if b.p.committedConfig.Version != want || (out.Membership != nil) != (want != version) || len(out.Votes) != 0 || b.looks() {
+			t.Errorf("from %x: committed is %x, kept %v, votes %v", version, b.p.committedConfig.Version, out.Membership, out.Votes)
 		}
-		if pending := b.p.seen != nil && b.p.seen.Version == int64(proto.NewZxid(1, 2)); pending != (want != version) {
-			t.Errorf("from %x: proposed is %v", version, b.p.seen)
+		if pending := b.p.proposedConfig != nil && b.p.proposedConfig.Version == int64(proto.NewZxid(1, 2)); pending != (want != version) {
+			t.Errorf("from %x: proposed is %v", version, b.p.proposedConfig)
 		}
 	}
 }
@@ -387,12 +387,12 @@ func TestLeaderSavesAMembershipBeforeItCountsOnIt(t *testing.T) {
 	b.acked(4, 2)
 	b.acked(5, 2)
 	b.acked(1, 1)
-	if b.p.decided != z {
-		t.Errorf("%s is committed before the membership is saved", short(b.p.decided))
+	if b.p.lastCommitted != z {
+		t.Errorf("%s is committed before the membership is saved", short(b.p.lastCommitted))
 	}
 	b.step(Saved{b.ops})
-	if b.p.decided != z+1 {
-		t.Errorf("only %s is committed after the membership is saved", short(b.p.decided))
+	if b.p.lastCommitted != z+1 {
+		t.Errorf("only %s is committed after the membership is saved", short(b.p.lastCommitted))
 	}
 }
 

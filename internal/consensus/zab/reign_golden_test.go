@@ -88,7 +88,7 @@ func TestReignsAsRecorded(t *testing.T) {
 			if tt.did != "" && did != tt.did {
 				t.Errorf("did  %s\nwant %s", did, tt.did)
 			}
-			if end := fmt.Sprintf("%s %d at %s", stateNames[r.status.Role], r.status.Leader, short(r.p.decided)); end != tt.end {
+			if end := fmt.Sprintf("%s %d at %s", stateNames[r.status.Role], r.status.Leader, short(r.p.lastCommitted)); end != tt.end {
 				t.Errorf("in the end %s, want %s", end, tt.end)
 			}
 		})
@@ -162,7 +162,7 @@ func newReign(t *testing.T, rows []row, sid int64, opt Options, members *quorum.
 		t.Fatalf("at the start: %+v", r.status)
 	}
 	if l := r.p.lead; l != nil {
-		l.proposed, r.p.last, r.p.logged, r.p.durable, r.p.decided = start, start, start, start, start
+		l.proposed, r.p.last, r.p.logged, r.p.durable, r.p.lastCommitted = start, start, start, start, start
 	}
 	r.p.adopt(members)
 	clear(r.sent)
@@ -181,7 +181,7 @@ func (r *reign) connect(k *row) LinkID {
 	learner, leader := k.ends(r.t)
 	if learner == r.p.sid {
 		if r.status.Leader != leader || r.status.Role == proto.Looking {
-			r.elect(leader, r.p.current)
+			r.elect(leader, r.p.currentEpoch)
 		}
 		if r.dialed == nil || r.dialed.Leader != leader {
 			r.t.Fatalf("dialled %+v, the recorded server dialled %d", r.dialed, leader)
@@ -191,10 +191,10 @@ func (r *reign) connect(k *row) LinkID {
 		return link
 	}
 	if r.status.Role != proto.Leading {
-		for _, id := range r.p.committed.Voters() {
+		for _, id := range r.p.committedConfig.Voters() {
 			if id != r.p.sid {
 				r.step(Notified{From: id, Note: proto.Notification{State: proto.Looking, Leader: r.p.sid, Zxid: r.p.last,
-					ElectionEpoch: r.p.election.round, PeerEpoch: r.p.current, Version: 2}})
+					ElectionEpoch: r.p.election.round, PeerEpoch: r.p.currentEpoch, Version: 2}})
 			}
 		}
 		r.now += 300 * time.Millisecond
@@ -278,7 +278,7 @@ func (r *reign) compare(i int, link LinkID, k *row) {
 	if k.Type == proto.PacketCommitAndActivate || k.Type == proto.PacketInformAndActivate {
 		// Any voter that has the reconfig may be named.
 		r.heir = int64(binary.BigEndian.Uint64(got.Data))
-		if !r.p.committed.IsVoter(r.heir) {
+		if !r.p.committedConfig.IsVoter(r.heir) {
 			r.t.Fatalf("names %d the next leader", r.heir)
 		}
 		copy(k.raw[16:], got.Data[:8])

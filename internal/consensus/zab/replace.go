@@ -54,19 +54,19 @@ func (l *leader) replace(ev Replace) {
 	if !l.serving || l.isChanging() {
 		return
 	}
-	if !l.canRenew() && p.committed.Quorum(l.reaches) {
+	if !l.canRenew() && p.committedConfig.Quorum(l.reaches) {
 		return // it would need an election, which the others could win
 	}
 	p.line(false, "restoring a backup")
-	p.promised = max(p.promised, ev.After)
+	p.peerAcceptedEpoch = max(p.peerAcceptedEpoch, ev.After)
 	p.renewal = renewal{stallAt: p.now + p.opt.sync()}
-	l.mute, p.stage = true, Synchronization
+	l.commitsStopped, p.stage = true, Synchronization
 	p.became()
 	p.restore(Restore{Zxid: l.proposed + 1, Replace: true}, func(Restored) { l.succeed() })
 }
 
 // isChanging reports whether this leader is about to leave its epoch, or has a reconfig in flight.
-func (l *leader) isChanging() bool { return l.leaving || l.mute || l.p.seen != nil }
+func (l *leader) isChanging() bool { return l.leaving || l.commitsStopped || l.p.proposedConfig != nil }
 
 // replacing reports whether this leader is loading new data.
 func (l *leader) replacing() bool { return l.p.restoring != nil }
@@ -90,10 +90,10 @@ func (l *leader) canRenew() bool {
 	p := l.p
 	served := map[int64]bool{p.sid: true}
 	for _, f := range l.learners {
-		served[f.sid] = f.stage == isServed
+		served[f.sid] = f.stage == sentUpToDate
 	}
 	return !slices.ContainsFunc(p.election.voters, func(sid int64) bool {
-		return p.remote(sid).plain && !p.committed.Quorum(func(id int64) bool { return id != sid && served[id] })
+		return p.remote(sid).plain && !p.committedConfig.Quorum(func(id int64) bool { return id != sid && served[id] })
 	})
 }
 
@@ -104,13 +104,13 @@ func (l *leader) succeed() {
 	r := renewal{epoch: p.epoch}
 	if l.canRenew() {
 		l.learners = slices.DeleteFunc(l.learners, func(f *learnerLink) bool {
-			hold := p.committed.IsVoter(f.sid)
+			hold := p.committedConfig.IsVoter(f.sid)
 			if hold {
 				r.held, r.followed = append(r.held, f), append(r.followed, f.sid)
 			}
 			return hold
 		})
-		p.next = &vote{leader: p.sid, zxid: p.last, round: p.election.round, peerEpoch: p.current}
+		p.appointed = &vote{leader: p.sid, zxid: p.last, round: p.election.round, peerEpoch: p.currentEpoch}
 	}
 	p.look(whyRestored)
 	p.renewal = r
@@ -148,7 +148,7 @@ func (l *leader) announceRenewal() {
 		case !l.frozen && l.isNamedWithout(f.sid):
 			p.close(f.link, whyRestored)
 			r.held = slices.DeleteFunc(r.held, func(h *learnerLink) bool { return h == f })
-		case p.committed.Quorum(l.isLinkedOrHeld):
+		case p.committedConfig.Quorum(l.isLinkedOrHeld):
 			p.send(f.link, packet(proto.PacketPing, p.last))
 		default:
 			// The others may elect a leader now, and this voter would keep its clients' sessions alive.
@@ -161,7 +161,7 @@ func (l *leader) announceRenewal() {
 // isLinkedOrHeld reports whether a server is this leader, or has a live link to it in the new or the old epoch.
 func (l *leader) isLinkedOrHeld(id int64) bool {
 	p := l.p
-	isAlive := func(f *learnerLink) bool { return f.sid == id && p.now < f.heard+p.opt.sync() }
+	isAlive := func(f *learnerLink) bool { return f.sid == id && p.now < f.lastHeard+p.opt.sync() }
 	return id == p.sid || l.linked(id) || slices.ContainsFunc(p.renewal.held, isAlive)
 }
 
@@ -169,7 +169,7 @@ func (l *leader) isLinkedOrHeld(id int64) bool {
 // old epoch does not count: it may name this leader with an earlier epoch, and its vote then matches no other.
 func (l *leader) isNamedWithout(sid int64) bool {
 	p := l.p
-	return p.committed.Quorum(func(id int64) bool {
+	return p.committedConfig.Quorum(func(id int64) bool {
 		isOtherFollower := id != sid && l.isLinkedOrHeld(id) && slices.Contains(p.renewal.followed, id)
 		return id == p.sid || isOtherFollower
 	})
@@ -179,7 +179,7 @@ func (l *leader) isNamedWithout(sid int64) bool {
 func (r *renewal) received(link LinkID, now time.Duration) {
 	for _, f := range r.held {
 		if f.link == link {
-			f.heard = now
+			f.lastHeard = now
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (l *leader) tickReplace() time.Duration {
 	p := l.p
 	p.out.Requests = p.out.Requests[:0] // the next SNAP disconnects their clients
 	for _, f := range slices.Clone(l.learners) {
-		if f.stage != isServed {
+		if f.stage != sentUpToDate {
 			p.close(f.link, whyRestored)
 			l.forget(f)
 		}
@@ -225,7 +225,7 @@ func (p *Peer) followRenewal(ev Notified) {
 	}
 	renewsThisEpoch := ev.Extra != nil && f.epoch != 0 && ev.Extra.Renews == f.epoch
 	if renewsThisEpoch {
-		p.next = &vote{leader: f.leader, zxid: p.last, round: p.election.round, peerEpoch: f.epoch}
+		p.appointed = &vote{leader: f.leader, zxid: p.last, round: p.election.round, peerEpoch: f.epoch}
 		p.look(whyRestored, "leader", f.leader)
 	}
 }

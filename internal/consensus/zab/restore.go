@@ -25,7 +25,7 @@ func (p *Peer) wasRestored(ev Restored) {
 	r := p.restoring
 	p.restoring = nil
 	if ev.Shows != 0 {
-		p.shows = ev.Shows
+		p.fuzzyUpTo = ev.Shows
 	}
 	switch {
 	case r == nil:
@@ -43,14 +43,14 @@ func (p *Peer) wasRestored(ev Restored) {
 		p.out.Stop = ev.Err
 		return
 	case r.replace:
-		p.last, p.logged, p.durable, p.decided, p.pending = ev.Zxid, ev.Zxid, ev.Zxid, ev.Zxid, nil
+		p.last, p.logged, p.durable, p.lastCommitted, p.pending = ev.Zxid, ev.Zxid, ev.Zxid, ev.Zxid, nil
 		p.window.clear()
 	default:
 		p.truncate(ev.Zxid)
 		p.logged = min(p.logged, ev.Zxid)
 		if r.reload {
 			p.treeDirty, p.volatile = false, false
-			p.durable, p.decided, p.pending = p.last, p.last, nil
+			p.durable, p.lastCommitted, p.pending = p.last, p.last, nil
 		}
 		if r.reload && p.window.empty() {
 			// A SNAP has emptied the window. Without transactions a seeded server could not prove its descent again.

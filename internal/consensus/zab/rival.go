@@ -13,12 +13,12 @@ import (
 // follows another leader, and that leader confirms it, there is no point in waiting for
 // initLimit.
 func (l *leader) rival(ev Notified) {
-	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && l.p.renews() == 0 && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committed.IsVoter(ev.From) {
+	if wait := l.p.opt.EpochWait; wait > 0 && !l.frozen && l.p.renews() == 0 && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committedConfig.IsVoter(ev.From) {
 		l.p.look("an expected follower has started a new election", "sid", ev.From)
 		l.p.out.Deserted = true
 		return
 	}
-	if l.synchronise || ev.Note.State != proto.Leading && ev.Note.State != proto.Following || ev.Note.PeerEpoch < l.p.current {
+	if l.synchronise || ev.Note.State != proto.Leading && ev.Note.State != proto.Following || ev.Note.PeerEpoch < l.p.currentEpoch {
 		return
 	}
 	if l.follows == nil {
@@ -29,7 +29,7 @@ func (l *leader) rival(ev Notified) {
 	if other == l.p.sid || l.follows[other] != other {
 		return
 	}
-	if l.p.committed.Quorum(func(id int64) bool { return l.follows[id] == other && id != l.p.sid }) {
+	if l.p.committedConfig.Quorum(func(id int64) bool { return l.follows[id] == other && id != l.p.sid }) {
 		l.p.look("a quorum follows another leader", "leader", other)
 	}
 }
@@ -62,13 +62,13 @@ func (f *learner) confirm() {
 	}
 	for _, s := range f.reports {
 		if s.peerEpoch != f.epoch || f.reports[s.leader] != s ||
-			!f.p.committed.Quorum(func(id int64) bool { return f.reports[id] == s }) {
+			!f.p.committedConfig.Quorum(func(id int64) bool { return f.reports[id] == s }) {
 			continue
 		}
 		f.confirmed = true
 		if s.leader != f.leader {
 			f.leader = s.leader
-			if f.shown {
+			if f.servesClients {
 				f.p.became()
 			}
 		}
@@ -82,8 +82,8 @@ func (f *learner) ask() {
 		return
 	}
 	f.askAt = f.p.now + askEvery
-	for _, id := range f.p.committed.Voters() {
+	for _, id := range f.p.committedConfig.Voters() {
 		f.p.out.Votes = append(f.p.out.Votes, Vote{To: id, Note: proto.Notification{State: proto.Looking, Leader: math.MinInt64, Zxid: math.MinInt64,
-			ElectionEpoch: f.p.election.round, PeerEpoch: math.MinInt64, Version: 2, Config: f.p.committed.String()}})
+			ElectionEpoch: f.p.election.round, PeerEpoch: math.MinInt64, Version: 2, Config: f.p.committedConfig.String()}})
 	}
 }

@@ -86,7 +86,7 @@ func TestEpochEndsAtAQuietMoment(t *testing.T) {
 
 // A server alone stands again, in the next epoch.
 func TestEpochEndsAlone(t *testing.T) {
-	members := *leading(t).p.committed
+	members := *leading(t).p.committedConfig
 	members.Members = slices.Clone(members.Members)
 	for i := range members.Members {
 		members.Members[i].Observer = members.Members[i].ID != 2

@@ -16,12 +16,12 @@ import (
 type learnerStage uint8
 
 const (
-	isNew    learnerStage = iota // nothing heard
-	hasInfo                      // FOLLOWERINFO
-	hasEpoch                     // ACKEPOCH
-	inSync                       // sent NEWLEADER
-	hasAcked                     // acknowledged it
-	isServed                     // sent UPTODATE
+	isNew          learnerStage = iota // nothing heard
+	hasInfo                            // FOLLOWERINFO
+	ackedEpoch                         // ACKEPOCH
+	sentNewLeader                      // sent NEWLEADER
+	ackedNewLeader                     // acknowledged it
+	sentUpToDate                       // sent UPTODATE
 )
 
 // learnerLink is a learner as its leader knows it.
@@ -32,21 +32,21 @@ type learnerLink struct {
 	stage    learnerStage
 	lineage  learnerLineage
 
-	hasEpochNow bool // it has accepted the new epoch from this leader
-	ahead       bool // its ACKEPOCH showed a later history than this leader's
-	hasHistory  bool // its ACKEPOCH showed an epoch or a transaction
-	last        proto.Zxid
-	probing     bool
-	byTree      bool       // it is, or was, brought up to date by SNAP
-	forward     bool       // proposals and commits go to it
-	sentUpTo    proto.Zxid // the last transaction sent
-	acked       proto.Zxid
+	acceptedNewEpoch bool // it has accepted the new epoch from this leader
+	ahead            bool // its ACKEPOCH showed a later history than this leader's
+	hasHistory       bool // its ACKEPOCH showed an epoch or a transaction
+	last             proto.Zxid
+	probing          bool
+	bySnapshot       bool       // it is, or was, brought up to date by SNAP
+	forward          bool       // proposals and commits go to it
+	sentUpTo         proto.Zxid // the last transaction sent
+	acked            proto.Zxid
 
-	heard    time.Duration
-	deadline time.Duration // until when it counts as synced
-	tracked  proto.Zxid    // a proposal whose ack is awaited
-	since    time.Duration
-	tracks   proto.Zxid // the last proposal sent
+	lastHeard        time.Duration
+	deadline         time.Duration // until when it counts as synced
+	awaitedAck       proto.Zxid    // a proposal whose ack is awaited
+	awaitedSince     time.Duration
+	lastProposalSent proto.Zxid // the last proposal sent
 
 	pulse
 }
@@ -54,36 +54,36 @@ type learnerLink struct {
 // roster is the learners of a server that brings others up to date: of a leader,
 // or of a follower that is an observer master.
 type roster struct {
-	p        *Peer
-	learners []*learnerLink // in the order they came
-	byLink   map[LinkID]*learnerLink
-	unnamed  int64 // sids handed to learners without one, falling from -1
-	naming   descent.Naming
+	p               *Peer
+	learners        []*learnerLink // in the order they came
+	byLink          map[LinkID]*learnerLink
+	lastAssignedSid int64 // sids handed to learners without one, falling from -1
+	naming          descent.Naming
 }
 
 func newRoster(p *Peer) roster { return roster{p: p, byLink: map[LinkID]*learnerLink{}} }
 
 func (r *roster) linkUp(id LinkID) {
 	o := &r.p.opt
-	f := &learnerLink{link: id, heard: r.p.now, deadline: r.p.now + o.init() + o.sync()}
+	f := &learnerLink{link: id, lastHeard: r.p.now, deadline: r.p.now + o.init() + o.sync()}
 	r.learners = append(r.learners, f)
 	r.byLink[id] = f
 }
 
-// left forgets a learner whose connection has ended.
-func (r *roster) left(ev LinkDown) {
+// forgetLink forgets a learner whose connection has ended.
+func (r *roster) forgetLink(ev LinkDown) {
 	f := r.byLink[ev.Link]
 	if f == nil {
 		return
 	}
-	if f.stage >= hasEpoch {
+	if f.stage >= ackedEpoch {
 		r.p.line(false, "a learner has left", "sid", f.sid, "because", ev.Err)
 	}
 	r.forget(f)
 }
 
 func (r *roster) forget(f *learnerLink) {
-	if f.stage == inSync && f.sid >= 0 {
+	if f.stage == sentNewLeader && f.sid >= 0 {
 		r.p.syncFailed(f)
 	}
 	delete(r.byLink, f.link)
@@ -102,50 +102,50 @@ func (r *roster) drop(f *learnerLink, why string) {
 	r.forget(f)
 }
 
-// heard notes that a learner has sent something; nil for an unknown one.
-func (r *roster) heard(id LinkID) *learnerLink {
+// recordHeard notes that a learner has sent something; nil for an unknown one.
+func (r *roster) recordHeard(id LinkID) *learnerLink {
 	f := r.byLink[id]
 	if f == nil {
 		return nil
 	}
 	now, limit := r.p.now, r.p.opt.sync()
-	f.heard = now
+	f.lastHeard = now
 	f.deadline = max(f.deadline, now+limit)
-	if f.stage >= hasAcked {
+	if f.stage >= ackedNewLeader {
 		f.deadline = now + limit
 	}
 	return f
 }
 
-// saves returns the link of a learner that signals that it is still saving the history. It may
+// savingLink returns the link of a learner that signals that it is still saving the history. It may
 // send nothing on its link before the ACK of NEWLEADER, so it sends a vote instead.
-func (r *roster) saves(ev Notified) LinkID {
+func (r *roster) savingLink(ev Notified) LinkID {
 	for _, f := range r.learners {
-		if f.sid == ev.From && f.stage == inSync && ev.Note.State != proto.Looking {
+		if f.sid == ev.From && f.stage == sentNewLeader && ev.Note.State != proto.Looking {
 			return f.link
 		}
 	}
 	return 0
 }
 
-// introduce reads a learner's first packet, or returns why it is refused.
-func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
-	switch k.Type {
+// readLearnerInfo reads a learner's first packet, or returns why it is refused.
+func (r *roster) readLearnerInfo(f *learnerLink, pkt *Packet) (why string) {
+	switch pkt.Type {
 	case proto.PacketFollowerInfo:
 	case proto.PacketObserverInfo:
 		f.observer = true
 	default:
-		return fmt.Sprintf("its first packet is of type %d", k.Type)
+		return fmt.Sprintf("its first packet is of type %d", pkt.Type)
 	}
 	var info proto.LearnerInfo
-	switch len(k.Data) {
+	switch len(pkt.Data) {
 	case 20:
-		if err := jute.Unmarshal(k.Data, &info); err != nil {
+		if err := jute.Unmarshal(pkt.Data, &info); err != nil {
 			return err.Error()
 		}
 	case 12:
-		info.ServerID = int64(binary.BigEndian.Uint64(k.Data))
-		info.Protocol = int32(binary.BigEndian.Uint32(k.Data[8:]))
+		info.ServerID = int64(binary.BigEndian.Uint64(pkt.Data))
+		info.Protocol = int32(binary.BigEndian.Uint32(pkt.Data[8:]))
 	default: // of servers before 3.4, which know no LEADERINFO
 		info.Protocol = 1
 	}
@@ -153,12 +153,12 @@ func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 	switch {
 	case info.Protocol < proto.QuorumProtocol:
 		return "it speaks the protocol of servers before 3.4"
-	case info.ConfigVersion > r.p.committed.Version:
+	case info.ConfigVersion > r.p.committedConfig.Version:
 		return "it knows a newer membership than this server"
 	}
 	if f.sid < 0 {
-		r.unnamed--
-		f.sid = r.unnamed
+		r.lastAssignedSid--
+		f.sid = r.lastAssignedSid
 	}
 	for _, g := range r.learners {
 		if g != f && g.sid == f.sid && g.stage > isNew {
@@ -166,13 +166,13 @@ func (r *roster) introduce(f *learnerLink, k *Packet) (why string) {
 			break
 		}
 	}
-	return r.admit(f, k)
+	return r.admit(f, pkt)
 }
 
-// busy returns why an observer cannot be synchronised now, or "". Voters always can.
-func (r *roster) busy(f *learnerLink, byTree bool) (why string) {
+// checkSyncLimit returns why an observer cannot be synchronised now, or "". Voters always can.
+func (r *roster) checkSyncLimit(f *learnerLink, bySnapshot bool) (why string) {
 	most, what := r.p.opt.DiffSyncs, "a DIFF"
-	if byTree {
+	if bySnapshot {
 		most, what = r.p.opt.SnapSyncs, "a snapshot"
 	}
 	if !f.observer || most == 0 {
@@ -180,7 +180,7 @@ func (r *roster) busy(f *learnerLink, byTree bool) (why string) {
 	}
 	n := 0
 	for _, g := range r.learners {
-		if g.stage == inSync && g.byTree == byTree {
+		if g.stage == sentNewLeader && g.bySnapshot == bySnapshot {
 			n++
 		}
 	}
@@ -190,28 +190,28 @@ func (r *roster) busy(f *learnerLink, byTree bool) (why string) {
 	return fmt.Sprintf("%d learners are being sent %s", n, what)
 }
 
-// offer sends a learner the epoch that it is to follow in.
-func (r *roster) offer(f *learnerLink, epoch int64) {
-	k := packet(proto.PacketLeaderInfo, epochZxid(epoch))
-	k.Data = binary.BigEndian.AppendUint32(nil, uint32(proto.QuorumProtocol))
-	r.p.send(f.link, k)
+// sendLeaderInfo sends a learner the epoch that it is to follow in.
+func (r *roster) sendLeaderInfo(f *learnerLink, epoch int64) {
+	pkt := packet(proto.PacketLeaderInfo, epochZxid(epoch))
+	pkt.Data = binary.BigEndian.AppendUint32(nil, uint32(proto.QuorumProtocol))
+	r.p.send(f.link, pkt)
 }
 
-// position reads a learner's ACKEPOCH. current is -1 if it had accepted the epoch before.
-func (f *learnerLink) position(k *Packet) (current int64, why string) {
-	if k.Type != proto.PacketAckEpoch || len(k.Data) < 4 {
-		return 0, fmt.Sprintf("it sent a packet of type %d instead of ACKEPOCH", k.Type)
+// readAckEpoch reads a learner's ACKEPOCH. current is -1 if it had accepted the epoch before.
+func (f *learnerLink) readAckEpoch(pkt *Packet) (current int64, why string) {
+	if pkt.Type != proto.PacketAckEpoch || len(pkt.Data) < 4 {
+		return 0, fmt.Sprintf("it sent a packet of type %d instead of ACKEPOCH", pkt.Type)
 	}
-	f.last, f.stage, f.acked = k.Zxid, hasEpoch, 0
-	return int64(int32(binary.BigEndian.Uint32(k.Data))), ""
+	f.last, f.stage, f.acked = pkt.Zxid, ackedEpoch, 0
+	return int64(int32(binary.BigEndian.Uint32(pkt.Data))), ""
 }
 
-func (r *roster) upToDate(f *learnerLink) {
+func (r *roster) sendUpToDate(f *learnerLink) {
 	if l := r.p.lead; l != nil {
 		l.settleName()
 	}
-	f.stage = isServed
-	f.since, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
+	f.stage = sentUpToDate
+	f.awaitedSince, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
 	r.p.remote(f.sid).failedSync = failedSync{}
 	r.p.send(f.link, r.p.upToDatePacket())
 	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
@@ -228,26 +228,26 @@ func (r *roster) dropOverdue() {
 	}
 }
 
-// speaksBy returns the deadline for a learner's next packet. One that waits for UPTODATE has
+// packetDeadline returns the deadline for a learner's next packet. One that waits for UPTODATE has
 // none.
-func (r *roster) speaksBy(f *learnerLink) time.Duration {
+func (r *roster) packetDeadline(f *learnerLink) time.Duration {
 	switch f.stage {
-	case hasAcked:
+	case ackedNewLeader:
 		return never
-	case isServed:
+	case sentUpToDate:
 		return f.deadline
 	}
-	return f.heard + r.p.opt.init()
+	return f.lastHeard + r.p.opt.init()
 }
 
 // overdue returns why a learner has timed out, or "".
 func (r *roster) overdue(f *learnerLink) string {
 	limit := r.p.opt.sync()
-	if r.p.now >= r.speaksBy(f) {
-		return fmt.Sprintf("no response from it for %s", r.p.now-f.heard)
+	if r.p.now >= r.packetDeadline(f) {
+		return fmt.Sprintf("no response from it for %s", r.p.now-f.lastHeard)
 	}
-	if f.tracked != 0 && f.stage == isServed && r.p.now >= f.since+limit {
-		return fmt.Sprintf("it has not acknowledged %s for %s", f.tracked, limit)
+	if f.awaitedAck != 0 && f.stage == sentUpToDate && r.p.now >= f.awaitedSince+limit {
+		return fmt.Sprintf("it has not acknowledged %s for %s", f.awaitedAck, limit)
 	}
 	return ""
 }
@@ -259,9 +259,9 @@ func (r *roster) nextOverdue() time.Duration {
 		return at
 	}
 	for _, f := range r.learners {
-		at = min(at, r.speaksBy(f))
-		if f.tracked != 0 && f.stage == isServed {
-			at = min(at, f.since+r.p.opt.sync())
+		at = min(at, r.packetDeadline(f))
+		if f.awaitedAck != 0 && f.stage == sentUpToDate {
+			at = min(at, f.awaitedSince+r.p.opt.sync())
 		}
 	}
 	return at

@@ -207,8 +207,8 @@ func TestLeaderGivesWayToALaterEpoch(t *testing.T) {
 	b.step(Tick{})
 	b.step(LinkUp{Link: 10})
 	b.step(Received{Link: 10, Packets: []Packet{info(1, 1)}})
-	if b.p.accepted != 7 {
-		t.Errorf("the next epoch is %d, want 7", b.p.accepted)
+	if b.p.acceptedEpoch != 7 {
+		t.Errorf("the next epoch is %d, want 7", b.p.acceptedEpoch)
 	}
 }
 
@@ -271,8 +271,8 @@ func TestProposedMembershipIsNeitherNeededToFollowNorForgotten(t *testing.T) {
 			}
 			b.step(Notified{From: id, Config: now, Note: proto.Notification{State: state, Leader: 2, ElectionEpoch: 1, PeerEpoch: 2, Version: 2}})
 		}
-		if b.status.Role != proto.Following || b.p.seen == nil || b.p.seen.Version != version {
-			t.Errorf("proposed as %x: seen %v, %+v", version, b.p.seen, b.status)
+		if b.status.Role != proto.Following || b.p.proposedConfig == nil || b.p.proposedConfig.Version != version {
+			t.Errorf("proposed as %x: seen %v, %+v", version, b.p.proposedConfig, b.status)
 		}
 	}
 }
@@ -294,13 +294,13 @@ func TestProposedMembershipThatCameToNothingIsTakenBack(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			b := newBench(t, Options{Reconfig: true}, State{Sid: 1, Committed: threeMembers(1 << 32), Seen: threeMembers(c.seen)})
 			leaders := threeMembers(c.leaders)
-			kept := b.p.seen // on disk
+			kept := b.p.proposedConfig // on disk
 			step := func(ev Event) {
 				out := b.p.Step(b.now, ev)
 				if out.Seen != nil {
 					kept = out.Seen
 				}
-				if kept != nil && kept.Version <= b.p.committed.Version {
+				if kept != nil && kept.Version <= b.p.committedConfig.Version {
 					kept = nil
 				}
 				if b.ops += uint64(len(out.Disk)); len(out.Disk) > 0 {
@@ -317,8 +317,8 @@ func TestProposedMembershipThatCameToNothingIsTakenBack(t *testing.T) {
 			if b.p.learn == nil || b.p.learn.state != serving {
 				t.Fatal("does not serve")
 			}
-			if (b.p.seen == nil) != c.gone || (kept == nil) != c.gone {
-				t.Errorf("remembers %v, keeps %v", b.p.seen, kept)
+			if (b.p.proposedConfig == nil) != c.gone || (kept == nil) != c.gone {
+				t.Errorf("remembers %v, keeps %v", b.p.proposedConfig, kept)
 			}
 		})
 	}

@@ -20,7 +20,7 @@ import (
 func (s *succession) delaysEpoch() bool {
 	p, check := s.p, s.p.descent.check
 	isAwaited := func(m quorum.Member) bool { return m.ID != p.sid && !p.remote(m.ID).voted && check.MaySurvive(m.ID) }
-	s.listens = check != nil && p.now < s.listeningEnds() && slices.ContainsFunc(p.committed.Members, isAwaited)
+	s.listens = check != nil && p.now < s.listeningEnds() && slices.ContainsFunc(p.committedConfig.Members, isAwaited)
 	return s.listens
 }
 
@@ -49,11 +49,11 @@ func (l *leader) beginHistory() {
 // was committed, the other half may edit its lists too. Under one ID, one half would later truncate the other's writes.
 func (l *leader) minority(own lineage.Card) lineage.Lineage {
 	p := l.p
-	voters := p.committed.Voters()
+	voters := p.committedConfig.Voters()
 	members := &lineage.Succession{Members: voters, Replaces: own.Replaced()}
 	next := own.Successor(lineage.Minority, members, l.newEpoch)
 	if l.edit.support == fixedlist.Overlap {
-		next.Origin.Covers = p.current
+		next.Origin.Covers = p.currentEpoch
 		p.line(false, "the configured voters are not a majority of the previous voters, "+
 			"but have all committed writes. Continuing under a new lineage (cluster ID)", "voters", voters)
 		return next

@@ -56,7 +56,7 @@ func voteOf(from int64, c lineage.Card, members *quorum.Config) Notified {
 }
 
 func (b recoveryBench) receives(from int64, c lineage.Card) recoveryBench {
-	return b.gets(voteOf(from, c, b.p.committed))
+	return b.gets(voteOf(from, c, b.p.committedConfig))
 }
 
 func (b recoveryBench) gets(ev Event) recoveryBench {
@@ -76,7 +76,7 @@ func (b recoveryBench) followsServer2() recoveryBench {
 
 // electedBy2 makes server 2 vote for this server, and connect to it.
 func (b recoveryBench) electedBy2() recoveryBench {
-	ev := voteOf(2, memberOfX, b.p.committed)
+	ev := voteOf(2, memberOfX, b.p.committedConfig)
 	ev.Note.Leader = b.p.sid
 	b.gets(ev).after(300 * ms).step(LinkUp{Link: 2})
 	b.says(2, info(2, 4))
@@ -112,7 +112,7 @@ func (b recoveryBench) state() string {
 	return recovery + ", is a candidate"
 }
 
-func (b recoveryBench) version() string { return fmt.Sprint("version ", b.p.committed.Version) }
+func (b recoveryBench) version() string { return fmt.Sprint("version ", b.p.committedConfig.Version) }
 
 // contacts counts the votes for server 4 in the next two ticks.
 func (b recoveryBench) contacts() string {

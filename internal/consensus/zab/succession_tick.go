@@ -34,7 +34,7 @@ func (s *succession) cancelIfGoneIsListed() {
 	if check.Lineage().Requested == nil {
 		return
 	}
-	if check.CancelRecovery(p.committed.Voters()) {
+	if check.CancelRecovery(p.committedConfig.Voters()) {
 		p.descent.saveFile()
 		p.line(true, "recovery canceled: the server list again contains voters that were declared gone")
 	}
@@ -43,11 +43,11 @@ func (s *succession) cancelIfGoneIsListed() {
 // recordMembers saves the addresses of the serving membership, so that a later recovery can contact the former members.
 func (s *succession) recordMembers() {
 	p := s.p
-	if p.stage != Broadcast || s.recorded == p.committed {
+	if p.stage != Broadcast || s.recorded == p.committedConfig {
 		return
 	}
-	s.recorded = p.committed
-	save := p.descent.check.ServesWith(p.committed.Lines())
+	s.recorded = p.committedConfig
+	save := p.descent.check.ServesWith(p.committedConfig.Lines())
 	if save {
 		p.descent.saveFile()
 	}
@@ -60,7 +60,7 @@ func (s *succession) greetObservers() {
 		return
 	}
 	s.greeted = true
-	for _, id := range p.committed.Observers() {
+	for _, id := range p.committedConfig.Observers() {
 		if !p.observer() && p.descent.check.MaySurvive(id) {
 			p.election.repeat(id)
 		}

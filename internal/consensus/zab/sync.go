@@ -8,9 +8,9 @@ import (
 
 // available is what this leader can bring a learner up to date with now.
 func (l *leader) available() History {
-	last := l.history
+	last := l.historyEnd
 	if l.serving {
-		last = max(l.p.decided, l.proposedBefore())
+		last = max(l.p.lastCommitted, l.proposedBefore())
 	}
 	return l.p.historyTo(last)
 }
@@ -22,8 +22,8 @@ func (p *Peer) historyTo(last proto.Zxid) History {
 	switch {
 	case !p.window.empty():
 		h.Min, h.Max = p.window.first(), p.window.last()
-	case p.decided.Counter() != 0: // last may be epoch:0
-		h.Min, h.Max = p.decided, p.decided
+	case p.lastCommitted.Counter() != 0: // last may be epoch:0
+		h.Min, h.Max = p.lastCommitted, p.lastCommitted
 	}
 	h.Around = func(z proto.Zxid) (prev proto.Zxid) {
 		if n := p.window.after(z); n > 0 {
@@ -40,7 +40,7 @@ func (p *Peer) historyTo(last proto.Zxid) History {
 // proposedBefore returns the zxid of an epoch without transactions.
 func (l *leader) proposedBefore() proto.Zxid { return epochZxid(l.p.epoch) }
 
-func (l *leader) bring(f *learnerLink) { l.bringTo(f, l.available(), nil) }
+func (l *leader) syncLearner(f *learnerLink) { l.syncLearnerTo(f, l.available(), nil) }
 
 func (l *leader) probed(ev Probed) {
 	f := l.byLink[ev.Link]
@@ -48,11 +48,11 @@ func (l *leader) probed(ev Probed) {
 		return
 	}
 	f.probing = false
-	l.bringTo(f, l.available(), &ev) // the window may have moved on, but never past what the log has
+	l.syncLearnerTo(f, l.available(), &ev) // the window may have moved on, but never past what the log has
 }
 
-// bringTo synchronises a learner, or first probes the log. log is the result of that probe.
-func (r *roster) bringTo(f *learnerLink, h History, log *Probed) {
+// syncLearnerTo synchronises a learner, or first probes the log. log is the result of that probe.
+func (r *roster) syncLearnerTo(f *learnerLink, h History, log *Probed) {
 	o := &r.p.opt
 	needsTree := o.ForceSnap || f.lineage.needsTree || r.p.remote(f.sid).failedSync.again(f.last)
 	r.execute(f, h, PlanSync(f.last, h, needsTree, o.DiskSync, log), log)
@@ -86,8 +86,8 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 		p.out.Probe = append(p.out.Probe, Probe{f.link, f.last})
 		return
 	}
-	f.byTree = plan.Type == proto.PacketSnap
-	if why := r.busy(f, f.byTree); why != "" {
+	f.bySnapshot = plan.Type == proto.PacketSnap
+	if why := r.checkSyncLimit(f, f.bySnapshot); why != "" {
 		r.drop(f, why)
 		return
 	}
@@ -98,11 +98,11 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 	switch {
 	case plan.Type == proto.PacketSnap:
 		// The tree may be ahead of this by the time it is sent; it is never behind.
-		from = p.decided
+		from = p.lastCommitted
 	case plan.Log:
 		switch { // the log may end there if the disk has stalled
 		case p.window.empty():
-			from = p.decided
+			from = p.lastCommitted
 		case p.window.before != 0:
 			from = p.window.before
 		default:
@@ -118,9 +118,9 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 	// At UPTODATE a learner takes NEWLEADER's membership as committed. That is right for a
 	// proposed one only before this leader serves, when a quorum acknowledges it. A reconfig
 	// of this epoch may still fail.
-	c := p.committed
-	if p.seen != nil && p.stage != Broadcast {
-		c = p.seen
+	c := p.committedConfig
+	if p.proposedConfig != nil && p.stage != Broadcast {
+		c = p.proposedConfig
 	}
 	k := packet(proto.PacketNewLeader, epochZxid(p.epoch))
 	k.Data = []byte(c.String())
@@ -136,10 +136,10 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 		}
 	}
 	p.send(f.link, packets...)
-	f.stage, f.forward, f.sentUpTo = inSync, true, sent
+	f.stage, f.forward, f.sentUpTo = sentNewLeader, true, sent
 	f.acked, f.offered = 0, p.now
 	if open { // the ACK of NEWLEADER covers only the committed transactions
-		r.track(f, sent)
+		r.expectAck(f, sent)
 	}
 	p.line(false, "bringing a learner up to date", "sid", f.sid, "by", plan.String(), "its zxid", f.last)
 }

@@ -27,8 +27,8 @@ func TestTreeIsNotTakenBack(t *testing.T) {
 	if want := zxids("1:6 1:7"); !slices.Equal(b.commit, want) {
 		t.Errorf("over a tree of 1:5 come %v, want %v", b.commit, want)
 	}
-	if w := &b.p.window; w.first() != proto.NewZxid(1, 6) || w.last() != b.p.decided {
-		t.Errorf("%s to %s is kept of a history up to %s", short(w.first()), short(w.last()), short(b.p.decided))
+	if w := &b.p.window; w.first() != proto.NewZxid(1, 6) || w.last() != b.p.lastCommitted {
+		t.Errorf("%s to %s is kept of a history up to %s", short(w.first()), short(w.last()), short(b.p.lastCommitted))
 	}
 }
 
@@ -191,8 +191,8 @@ func TestLogIsSentAsFarAsItReaches(t *testing.T) {
 	for link := range 2 {
 		b.step(Received{Link: LinkID(link), Packets: []Packet{withZxid(proto.PacketAck, 7, 5)}})
 	}
-	if b.p.decided != more[4].Zxid || b.p.window.first() != more[0].Zxid {
-		t.Fatalf("decided %s, kept from %s on", short(b.p.decided), short(b.p.window.first()))
+	if b.p.lastCommitted != more[4].Zxid || b.p.window.first() != more[0].Zxid {
+		t.Fatalf("decided %s, kept from %s on", short(b.p.lastCommitted), short(b.p.window.first()))
 	}
 	b.step(LinkUp{Link: 9})
 	b.step(Received{Link: 9, Packets: []Packet{info(5, 6)}})

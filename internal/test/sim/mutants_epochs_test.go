@@ -16,7 +16,7 @@ var epochMutants = []mutant{
 
 	{"learner-counts-before-acceptedEpoch", "consensus/zab", []string{
 		"	p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, func() {",
-		"if BUG && p.logs() { p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, nil); ack(p.current); return nil }\n" +
+		"if BUG && p.logs() { p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, nil); ack(p.currentEpoch); return nil }\n" +
 			"p.disk(DiskOp{AcceptedEpoch: &epoch}, 0, func() {",
 	}, aimAtEpochs, "accepts epoch"},
 }

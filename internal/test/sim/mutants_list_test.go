@@ -24,7 +24,7 @@ var mutants = slices.Concat(sessionMutants, livenessMutants, digestMutants, memb
 // sessionMutants are defects of sessions, elections and restores.
 var sessionMutants = []mutant{
 	{"restore-holds-an-election", "consensus/zab", []string{
-		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.next = nil\np.release()\n}\n",
+		"	p.renewal = r\n", "	if p.renewal = r; BUG {\np.appointed = nil\np.release()\n}\n",
 	}, aimAtBackups, "takes the lead from the restore"},
 
 	// Beside earlier paddocks, the leader lets all voters go at once.
@@ -91,8 +91,8 @@ var sessionMutants = []mutant{
 	}, aimAtSlowTrees, "after the last fault"},
 
 	{"epoch-from-followers-dd8b6e0", "consensus/zab", []string{
-		"e.epoch = e.settled[v.leader].peerEpoch", "if !BUG { e.epoch = e.settled[v.leader].peerEpoch }",
-		"p.backward > 2 {", "!BUG && p.backward > 2 || BUG && p.detector.Backoff.Failures >= liveness.FailuresAtOnce+2 {",
+		"e.epoch = e.settledVotes[v.leader].peerEpoch", "if !BUG { e.epoch = e.settledVotes[v.leader].peerEpoch }",
+		"p.staleLeaders > 2 {", "!BUG && p.staleLeaders > 2 || BUG && p.detector.Backoff.Failures >= liveness.FailuresAtOnce+2 {",
 		`p.look("the leader's epoch is older`, "if BUG { p.detector.Backoff.Failures = max(p.detector.Backoff.Failures, liveness.FailuresAtOnce) }\n" + `p.look("the leader's epoch is older`,
 	}, aimAtLateFollowers, "lacks the znodes"},
 

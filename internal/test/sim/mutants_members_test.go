@@ -41,7 +41,7 @@ var memberMutants = []mutant{
 	// The fault of paddock e7dcb21: the first version comes late, and lists without a version count at once.
 	{"young-ensemble-grows-into-two", "consensus/zab", []string{
 		"	if version == 0 {\n", "	if BUG || version == 0 {\n",
-		"	if next != nil && next.Version == 0 {", "if BUG && p.committed.Version == 0 && l.halfTicks < 60 { return }\nif next != nil && next.Version == 0 {",
+		"	if next != nil && next.Version == 0 {", "if BUG && p.committedConfig.Version == 0 && l.halfTicks < 60 { return }\nif next != nil && next.Version == 0 {",
 		"	takesNoVersion := ", "if BUG { return false }\ntakesNoVersion := ",
 	}, aimAtYoungEnsembleOutcomes, "both lead epoch"},
 

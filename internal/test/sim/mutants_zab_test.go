@@ -17,16 +17,16 @@ var zabMutants = []mutant{
 	}, aimAtTrees, ""},
 
 	{"ZOOKEEPER-2845", "consensus/zab", []string{
-		"reload := p.decided > z", "reload := !BUG && p.decided > z",
+		"reload := p.lastCommitted > z", "reload := !BUG && p.lastCommitted > z",
 	}, aimAtCrashes, ""},
 
 	// NEWLEADER is acknowledged before the history is logged.
 	{"ZOOKEEPER-3911", "consensus/zab", []string{
-		"	if err := f.log(f.decided);", "if BUG { return nil }\nif err := f.log(f.decided);",
+		"	if err := f.logBuffered(f.bufferedCommitted);", "if BUG { return nil }\nif err := f.logBuffered(f.bufferedCommitted);",
 	}, aimAtCrashes, ""},
 
 	{"ZOOKEEPER-4394", "consensus/zab", []string{
-		"return f.decide(k.Zxid) //", "if BUG && f.state != history { return nil }\nreturn f.decide(k.Zxid) //",
+		"return f.commitBuffered(pkt.Zxid) //", "if BUG && f.state != history { return nil }\nreturn f.commitBuffered(pkt.Zxid) //",
 	}, aimAtLastCommits, ""},
 
 	// currentEpoch is saved before the history.
@@ -41,7 +41,7 @@ var zabMutants = []mutant{
 	}, aimAtCrashes, ""},
 
 	{"ZOOKEEPER-4712", "consensus/zab", []string{
-		"	if p.restoring != nil || p.saved != p.ops {", "if BUG && p.restoring == nil { p.truncate(p.durable) }\nif p.restoring != nil || p.saved != p.ops && !BUG {",
+		"	if p.restoring != nil || p.opsDone != p.opsIssued {", "if BUG && p.restoring == nil { p.truncate(p.durable) }\nif p.restoring != nil || p.opsDone != p.opsIssued && !BUG {",
 	}, aimAtLateness, ""},
 
 	// What came by DIFF is missing from the window.
