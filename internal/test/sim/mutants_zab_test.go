@@ -26,7 +26,7 @@ var zabMutants = []mutant{
 	}, aimAtCrashes, ""},
 
 	{"ZOOKEEPER-4394", "consensus/zab", []string{
-		"return f.commitBuffered(pkt.Zxid) //", "if BUG && f.state != history { return nil }\nreturn f.commitBuffered(pkt.Zxid) //",
+		"return f.commitBuffered(pkt.Zxid) //", "if BUG && f.state != receivingHistory { return nil }\nreturn f.commitBuffered(pkt.Zxid) //",
 	}, aimAtLastCommits, ""},
 
 	// currentEpoch is saved before the history.
