@@ -17,7 +17,7 @@ import (
 //	gate               for                waits for, or checks
 //
 //	Before the request is decoded, in package conn and in Serve:
-//	ReserveFrame       a long frame       the memory for it, while that is tight (input.go)
+//	ReserveFrame       a long frame       the memory for it, while that is tight (admission_memory.go)
 //	awaitReading       all                its client to read earlier replies
 //
 //	In admit:
@@ -175,7 +175,7 @@ type waiter interface {
 	Cancel()
 }
 
-// throttle waits until w passes. held.go says what happens to the client meanwhile.
+// throttle waits until w passes. keepalive.go says what happens to the client meanwhile.
 func (rd *Reader) throttle(c *Client, w waiter) bool {
 	p, ka := rd.p, &c.reader.keepalive
 	for {

@@ -20,7 +20,7 @@ type operation struct {
 	cost  cost
 	paths paths
 
-	query query.Func // of a read, unless it is one of Keeper's: see batch.go
+	query query.Func // of a read, unless it is one of Keeper's: see keeper_reads.go
 
 	// Of a write.
 	decode  func(*prepare.Step, *jute.Coder) // nil if it has no record

@@ -12,7 +12,7 @@ import (
 	"paddock/internal/data/session"
 )
 
-// Leases renews the clients' leases (lease.go) from the contact with a leader or a quorum, and collects
+// Leases renews the clients' leases (lease_client.go) from the contact with a leader or a quorum, and collects
 // the touches that a learner reports. Any goroutine may call its methods. They wait for no lock that
 // a request holds, so heartbeats may depend on them.
 type Leases struct {
