@@ -10,10 +10,10 @@ const untrusted proto.Zxid = -1
 
 // vote is a server's choice of leader (docs/protocol/election.md#notifications).
 type vote struct {
-	leader    int64      // proposed; -2^63 from a server that is no candidate
-	zxid      proto.Zxid // last logged of the proposed leader
-	round     int64      // electionEpoch: which election of the sender it belongs to
-	peerEpoch int64      // currentEpoch of the proposed leader
+	leader    int64      // the proposed leader; noCandidate if the sender proposes nobody
+	zxid      proto.Zxid // the proposed leader's last logged zxid
+	round     int64      // Apache's electionEpoch
+	peerEpoch int64      // the proposed leader's currentEpoch
 }
 
 // after reports whether v is the better vote, comparing signed numbers
@@ -28,11 +28,11 @@ func (v vote) after(o vote) bool {
 	return v.leader > o.leader
 }
 
-// ballot is a vote as a server has cast it.
+// ballot is a received vote, together with its sender's state.
 type ballot struct {
 	vote
 	state   proto.PeerState
-	version int32 // of the notification; 0 where docs/protocol/election.md#rounds says so
+	version int32 // the notification's format version; see docs/protocol/election.md#rounds
 }
 
 func ballotOf(n proto.Notification) ballot {
@@ -55,10 +55,9 @@ func (b ballot) matches(o ballot) bool {
 // ballots holds each server's last ballot, by sid.
 type ballots map[int64]ballot
 
-// confirmed reports whether b's leader itself says that it leads. A quorum is no use without
-// that. If this server is the leader, b must equal own, its initial vote in this round.
-// Apache's server compares only the round, so a restarted leader may lead learners that are
-// about to notice its restart.
+// confirmed reports whether b's leader itself says that it leads, which a quorum of its followers does not prove. If
+// that leader is this server, b must equal own, its initial vote in this round. Apache ZooKeeper compares only the
+// round, so a restarted leader may try to lead learners that have not yet noticed its restart.
 func (bs ballots) confirmed(b ballot, self int64, own vote) bool {
 	if b.leader == self {
 		return b.vote == own

@@ -11,87 +11,82 @@ import (
 	"paddock/proto"
 )
 
-// never is a wake time that does not come.
+// never is the wake time of something that needs no timer.
 const never = time.Duration(math.MaxInt64)
 
-// askEvery bounds the time between two queries of a non-voter, which learns of an election
-// only by asking. With Apache's bound it would join up to a minute late.
+// askEvery bounds the time between two notifications from a non-voter, which learns an election's result only by
+// asking. With Apache ZooKeeper's bound it could join up to a minute late.
 const askEvery = 5 * time.Second
 
 // electionOptions are the settings of an election; none may be negative.
 type electionOptions struct {
 	sid       int64
-	minNotify time.Duration // first wait before the vote is sent again: 200 ms
-	maxNotify time.Duration // longest, as it doubles: 60 s
+	minNotify time.Duration // initial interval for resending the vote: 200 ms
+	maxNotify time.Duration // maximum interval, as it doubles: 60 s
 	finalize  time.Duration // how long a quorum waits for a better vote: 200 ms
 }
 
-// election is one server's fast leader election (docs/protocol/election.md). Call
-// membership first. The server looks for a leader from begin until decided, and otherwise
-// answers the servers that do.
+// election is one server's fast leader election (docs/protocol/election.md). Call membership first. The server is
+// LOOKING from begin until decide. At other times it tells looking servers who its leader is. A server that follows or
+// leads is called settled.
 //
-// Safety does not depend on the election. Discovery stops a leader that lacks a quorum's
-// newest history (docs/protocol/quorum.md#discovery), which only costs time. So the
-// election may wait less than Apache's, as long as servers still agree at the first
-// attempt. It differs in four ways.
+// Safety does not depend on the election, because discovery stops a leader that lacks a quorum's newest history
+// (docs/protocol/quorum.md#discovery). So it may wait less than Apache ZooKeeper's, as long as servers still agree at
+// the first attempt. Both wait briefly (finalize) after reaching a quorum, in case a better vote is in flight. This
+// election differs in four ways:
 //
-// A quorum waits (finalize) because a better vote may be in flight. Within a round a server's
-// vote only improves, and every vote originates at its candidate. So when all candidates back
-// one vote, no better one exists and the wait is skipped (final). A candidate whose connection
-// is lost is not waited for. If it is alive after all, it joins late.
-//
-// The wait ends at a fixed time. Apache's server restarts it with each message, but a message
-// without a better vote says nothing about votes still to come.
-//
-// Messages that arrive during the wait count; Apache's server drops them. So a later round, a
-// settled server or a changed vote is not missed.
-//
-// A server's first vote in a round is answered, unless this server has just sent its own to
-// all. The sender may not have been looking then, and would have to wait for the next resend.
-// There is only one answer, so two servers cannot answer each other for ever.
+//   - It skips the wait when all candidates support the same vote (canSkipWait). Within a round, votes
+//     only improve and each originates at its candidate, so no better one can exist. It does not wait
+//     for a candidate whose connection is lost; if that one is alive, it joins late.
+//   - The wait ends at a fixed time. Apache restarts it with every message.
+//   - Messages that arrive during the wait are counted. Apache drops them, and so can miss a later
+//     round, a settled server or a changed vote.
+//   - It responds to a server's first vote in a round, unless it has just broadcast its own. The sender
+//     may not have been looking at the last broadcast, and would otherwise wait for the next resend.
+//     It responds only once, so two servers cannot respond to each other forever.
 type election struct {
 	electionOptions
 
-	committedConfig, proposedConfig *quorum.Config // seen is nil unless newer
-	voters                          []int64        // of both, sorted
-	config                          string         // text of committed
+	committedConfig, proposedConfig *quorum.Config // proposedConfig is nil unless it is newer
+	voters                          []int64        // of both memberships, sorted
+	config                          string         // committedConfig as text, for notifications
 
 	looking bool
-	state   proto.PeerState // Looking while looking is false: not begun
-	current vote            // the settled vote, or the result of the last election
-	found   bool            // decided has not returned current yet
-	epoch   int64           // reported by the last elected leader; 0: unknown
-	round   int64           // "logicalclock": of this election, or the last
+	state   proto.PeerState // Looking with looking == false means that begin has not been called
+	current vote            // the vote that won the last election
+	found   bool            // there is a result that decided has not returned yet
+	epoch   int64           // the epoch that the last elected leader reported; 0 if unknown
+	round   int64           // Apache's logicalclock: the round of this election, or of the last
 
 	own          vote    // this server's initial vote
-	proposal     vote    // its current vote
-	roundVotes   ballots // of this round
-	settledVotes ballots // of servers that follow or lead, of any round
+	proposal     vote    // this server's current vote
+	roundVotes   ballots // the votes of this round
+	settledVotes ballots // the votes of settled servers, of any round
 
-	finalizing bool // a quorum backs the proposal
-	awaited    vote // what finalizing waits for
+	finalizing bool // the proposal has a quorum, and the final wait is running
+	awaited    vote // the proposal for which that wait began
 	finalizeAt time.Duration
 	resendAt   time.Duration
 	interval   time.Duration // until the next resend
 
-	rejects         func(sid int64) bool // whether a server has another lineage
-	rejectedLeaders map[int64]bool       // those of them that lead
-	isBelowFloor    func(sid int64) bool // whether a candidate lacks transactions that this server may have acknowledged
+	rejects         func(sid int64) bool // the server has a different lineage
+	rejectedLeaders map[int64]bool       // the rejected servers that say that they lead
+	isBelowFloor    func(sid int64) bool // the candidate lacks transactions that this server may have acknowledged
 
-	vetoes func(vote) bool      // whether a quorum of this list is not enough for that candidate: see fixedList
-	echoes func(sid int64) bool // whether a server answers each message of this one, which therefore must not answer it
+	vetoes func(vote) bool      // a quorum of this server list is not enough for the candidate; see fixedList
+	echoes func(sid int64) bool // the server responds to every message, so it must get no response
 
-	observes func(sid int64) bool // whether a voter of this server's list runs as an observer: see Peer.runsAsObserver
+	observes func(sid int64) bool // the server is listed as a voter, but runs as an observer
 
 	oracle oracle
-	solo   bool // the last election was decided without the other of two voters
+	solo   bool // the last election was won without the other of two voters
 
-	lost              map[int64]bool             // voters that have been silent since their connection was lost
-	excludes          func(sid int64) bool       // whether a server is no candidate, since it has fallen silent as a leader
-	nonVoterResponses map[int64]nonVoterResponse // the last answer to each non-voter in this election
+	lost              map[int64]bool             // voters that have sent nothing since their connection was lost
+	excludes          func(sid int64) bool       // the server was an unresponsive leader, and is no candidate for now
+	nonVoterResponses map[int64]nonVoterResponse // the last response to each non-voter in this election
 	out               []Vote
 
-	splitRound int64 // the last round in which a voter has backed a shunned server; 0: none
+	splitRound int64 // the last round in which a voter supported an excluded server, or 0
 }
 
 func newElection(o electionOptions) *election {
@@ -102,9 +97,8 @@ func newElection(o electionOptions) *election {
 		observes: func(int64) bool { return false }}
 }
 
-// membership sets the committed configuration and, if a newer one was proposed,
-// the last seen. Quorums are needed in both. It may change at any time; when
-// the voters differ while the server looks, the owner begins again.
+// membership sets the committed membership, and the proposed one if that is newer. A leader needs a quorum of both. It
+// may be called at any time, but if the voters change during an election, the caller must call begin again.
 func (e *election) membership(committed, proposed *quorum.Config) {
 	if proposed != nil && proposed.Version <= committed.Version {
 		proposed = nil
@@ -131,8 +125,7 @@ func (e *election) begin(now time.Duration, own vote) {
 	e.tally(now)
 }
 
-// tick does what is due by now. A membership that changed counts from the next
-// tick on.
+// tick handles the timers. It also counts the votes again, in case the membership has changed.
 func (e *election) tick(now time.Duration) {
 	if !e.looking {
 		return
@@ -147,10 +140,10 @@ func (e *election) tick(now time.Duration) {
 	}
 }
 
-// retry acts on a round that has found no quorum in time. It usually sends the vote again.
+// retry handles a round that has not reached a quorum in time. It usually just resends the vote.
 //
-// A voter that backs a shunned server cannot take its vote back within the round. If that server
-// is dead and the quorum needs the voter, the round would never end. So a new round begins.
+// A voter that supports an excluded server cannot withdraw its vote within the round. If that server is dead and the
+// quorum needs the voter, the round would never end, so retry begins a new one.
 func (e *election) retry(now time.Duration) {
 	interval := min(2*e.interval, e.maxResendInterval())
 	if e.splitRound >= e.round {
@@ -159,11 +152,11 @@ func (e *election) retry(now time.Duration) {
 	} else {
 		e.broadcast(now)
 	}
-	e.interval = interval // also for a new round, or no round might last long enough on a slow network
+	e.interval = interval // keep the backoff in a new round too, or rounds might all be too short for a slow network
 	e.resendAt = now + interval
 }
 
-// maxResendInterval is the longest wait before the vote is sent again.
+// maxResendInterval returns the longest wait before the vote is sent again.
 func (e *election) maxResendInterval() time.Duration {
 	if e.isVoter(e.sid) {
 		return e.maxNotify
@@ -171,7 +164,7 @@ func (e *election) maxResendInterval() time.Duration {
 	return min(e.maxNotify, askEvery)
 }
 
-// wake is when tick is needed next, on the clock of now.
+// wake returns when tick is next needed.
 func (e *election) wake() time.Duration {
 	switch {
 	case !e.looking:
@@ -182,9 +175,9 @@ func (e *election) wake() time.Duration {
 	return e.resendAt
 }
 
-// reachable records that the election connection to a server has come up or was lost. A server
-// that never connected is waited for, since the best one may start last. The caller also
-// reports the loss of the leader's quorum connection here, before begin.
+// reachable records that the election connection to a server has come up or was lost. A server that has never connected
+// is still waited for, because the best candidate may start last. The caller also reports the loss of the leader's
+// quorum connection here, before begin.
 func (e *election) reachable(sid int64, up bool) {
 	if up || !e.isVoter(sid) {
 		delete(e.lost, sid)
@@ -196,7 +189,7 @@ func (e *election) reachable(sid int64, up bool) {
 	}
 }
 
-// decided returns the vote that won, once.
+// decided returns the winning vote. It reports true only once per election.
 func (e *election) decided() (vote, bool) {
 	if !e.found {
 		return vote{}, false
@@ -205,14 +198,14 @@ func (e *election) decided() (vote, bool) {
 	return e.current, true
 }
 
-// settle ends the search: the server has taken a role with vote v, after decided or after a
-// reconfig without an election (docs/protocol/membership.md#reconfig).
+// settle records the role that the server has taken with vote v, after an election or after a reconfig that needed none
+// (docs/protocol/membership.md#reconfig).
 func (e *election) settle(state proto.PeerState, v vote) {
 	e.stop()
 	e.found, e.state, e.current = false, state, v
 }
 
-// follow ends the search with the sender of n as the leader, on that server's word alone.
+// follow ends the election with the sender of n as the leader, without waiting for a quorum to confirm that.
 func (e *election) follow(n proto.Notification) {
 	b := ballotOf(n)
 	e.settledVotes[b.leader] = b
@@ -220,7 +213,7 @@ func (e *election) follow(n proto.Notification) {
 	e.decide(b.vote)
 }
 
-// repeat sends this server's present vote again.
+// repeat resends this server's current vote to one server.
 func (e *election) repeat(to int64) {
 	if e.looking {
 		e.send(to, e.proposal)
@@ -240,7 +233,7 @@ func (e *election) take() []Vote {
 	return out
 }
 
-// decide ends the search with v as the winner.
+// decide ends the election with v as the winner.
 func (e *election) decide(v vote) {
 	e.epoch = e.settledVotes[v.leader].peerEpoch
 	e.solo = v.leader == e.sid && !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig)

@@ -18,7 +18,7 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 	}
 	delete(e.lost, from)
 	if e.state == proto.Looking && !e.looking {
-		return // not begun
+		return // the election has not begun
 	}
 	b := ballotOf(n)
 	delete(e.rejectedLeaders, from)
@@ -56,7 +56,7 @@ func (e *election) handleObserver(now time.Duration, from int64, b ballot) {
 	}
 }
 
-// respond replies to a looking voter, unless the two servers would then answer each other without a pause.
+// respond sends v to a looking server, unless that would start an endless exchange of responses.
 func (e *election) respond(to int64, v vote) {
 	if !e.echoes(to) {
 		e.send(to, v)
@@ -69,15 +69,15 @@ type nonVoterResponse struct {
 	at   time.Duration
 }
 
-// maxNonVoters bounds the remembered non-voters, which choose their own ids.
+// maxNonVoters bounds nonVoterResponses, because non-voters choose their own ids.
 const maxNonVoters = 1000
 
-// respondToNonVoter sends the current vote to a non-voter, with the round of the last election.
-// While looking, Apache's server sends its previous vote, whose leader may be gone.
+// respondToNonVoter sends this server's current vote to a non-voter. (While it is looking, Apache ZooKeeper sends its
+// previous vote, whose leader may be gone.)
 //
-// Apache's server answers every message of a non-voter at once. Two looking servers with
-// different memberships can then answer each other for ever. So this server answers only
-// looking servers, and while it is looking itself it does not repeat an answer at once.
+// Apache responds to every message of a non-voter at once, so two looking servers with different memberships can
+// respond to each other forever. This server therefore responds only to looking servers, and while it is looking itself
+// it rate-limits identical responses.
 func (e *election) respondToNonVoter(now time.Duration, to int64) {
 	v := e.current
 	if e.looking {
@@ -98,12 +98,12 @@ func (e *election) respondToNonVoter(now time.Duration, to int64) {
 
 // handleLooking handles the vote of a voter that is looking too.
 func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
-	// It has left its previous leader.
+	// The sender has left its previous leader.
 	delete(e.settledVotes, from)
 	if b.round < e.round {
-		delete(e.roundVotes, from) // it has started again
-		// A server that is no candidate and is alone in its round joins even an earlier one.
-		// Its vote may be needed, and no voter would join its round.
+		delete(e.roundVotes, from) // it has restarted
+		// Normally the sender is told about the later round. But if this server is no candidate and is alone in its
+		// round, it joins the earlier one: its vote may be needed, and no voter would join its round.
 		if len(e.roundVotes) > 0 || e.isVoter(e.own.leader) {
 			e.respond(from, e.proposal)
 			return
@@ -140,7 +140,7 @@ func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
 // handleSettled handles the vote of a voter that follows or leads.
 func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 	if b.round == e.round {
-		// Version 0, as in Apache's server: only the leader is compared.
+		// The ballot's version stays 0, as in Apache ZooKeeper, so that matches compares only the leader.
 		e.roundVotes[from] = ballot{vote: b.vote, state: b.state}
 		if e.elected(e.roundVotes, b) {
 			e.decide(b.vote)
@@ -150,8 +150,8 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 		delete(e.roundVotes, from) // it has left this round
 	}
 	if e.settledVotes[from] != b {
-		// The ensemble has a leader or is about to. Ask it now, since it may have been looking
-		// at the last broadcast, and ask all again soon.
+		// The ensemble has a leader, or is about to. Ask that leader now, because it may still have been looking at the
+		// last broadcast, and ask everyone again soon.
 		e.interval = e.minNotify
 		e.resendAt = min(e.resendAt, now+e.interval)
 		if l := b.leader; b.state == proto.Following && l != e.sid && l != from && !e.lost[l] && e.settledVotes[l].state != proto.Leading {
@@ -177,7 +177,7 @@ func (e *election) elected(bs ballots, b ballot) bool {
 	return e.quorum(bs, b) && bs.confirmed(b, e.sid, own)
 }
 
-// tally checks whether the proposal has a quorum, and then decides or starts the final wait.
+// tally checks whether the proposal has a quorum, and if so decides or starts the final wait.
 func (e *election) tally(now time.Duration) {
 	switch {
 	case !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig) && !e.alone(now):
@@ -191,9 +191,9 @@ func (e *election) tally(now time.Duration) {
 	}
 }
 
-// quorum reports whether the ballots that match b are a quorum. Leading needs one in each
-// membership. Following needs only the committed one: the leader checks its own quorums, and
-// an abandoned proposal may never have one.
+// quorum reports whether the ballots that match b are a quorum. To lead, this server needs a quorum of both
+// memberships. To follow, it needs only the committed one, because the leader checks its own quorums, and an abandoned
+// reconfig may never get one.
 func (e *election) quorum(bs ballots, b ballot) bool {
 	proposed := e.proposedConfig
 	if b.leader != e.sid {
@@ -205,9 +205,9 @@ func (e *election) quorum(bs ballots, b ballot) bool {
 	}, e.committedConfig, proposed)
 }
 
-// supports reports whether a server votes for the proposal, or has settled in this round on the
-// same leader and that leader leads. Apache's server also compares the epoch of a settled
-// server, but that changes as soon as it is synchronised.
+// supports reports whether a server votes for the proposal, or has settled in this round on the same leader and that
+// leader confirms it. Apache ZooKeeper also compares a settled server's epoch, but that changes as soon as the server
+// is synchronised.
 func (e *election) supports(id int64) bool {
 	c, ok := e.roundVotes[id]
 	return ok && (c.vote == e.proposal || c.state != proto.Looking && c.leader == e.proposal.leader && e.leads())
@@ -219,9 +219,9 @@ func (e *election) leads() bool {
 	return c.state == proto.Leading && c.leader == e.proposal.leader
 }
 
-// canSkipWait reports whether a proposal with a quorum needs no wait. That is so if its leader
-// already leads, or if every reachable candidate backs or follows it. The leader itself must
-// do so even if its connection is lost, or it would be dialled in vain.
+// canSkipWait reports whether a proposal that has a quorum can win at once. It can if its leader already leads, or if
+// every reachable candidate supports or follows that leader. The leader itself must do so even if its connection is
+// lost, or this server might dial a dead leader.
 func (e *election) canSkipWait() bool {
 	if e.leads() {
 		return true

@@ -13,50 +13,51 @@ import (
 	"paddock/proto"
 )
 
-// learner is a peer's state while it follows or observes
-// (docs/protocol/quorum.md#joining).
+// learner is the state of a peer that follows or observes (docs/protocol/quorum.md#joining). This file has its
+// connection and timers, learner_sync.go has discovery and synchronisation, and learner_serve.go the broadcast stage.
 //
-// A leader sends its history before NEWLEADER. The learner logs and flushes that, saves
-// currentEpoch, and only then acknowledges NEWLEADER. New proposals wait until UPTODATE.
-// Nothing reaches the tree before UPTODATE, except after a SNAP: then the tree is the history,
-// and is saved as a snapshot.
+// The leader sends its history, and then NEWLEADER. The learner makes the history durable, saves currentEpoch, and only
+// then acknowledges NEWLEADER. New proposals are buffered until UPTODATE. The tree does not change before UPTODATE,
+// except after a SNAP: then the history is applied to the tree at once, and saved as a snapshot.
 type learner struct {
 	p         *Peer
 	leader    int64
 	server    int64         // the leader or observer master to connect to
-	dialAt    time.Duration // when to dial; 0: already dialled
+	dialAt    time.Duration // when to dial; 0 if already dialled
 	began     time.Duration
 	link      LinkID
 	lastHeard time.Duration
-	via       string
+	via       string // DIFF, TRUNC or SNAP
 
 	observer bool
-	offered  *lineage.Lineage // by the leader; nil if it has given none
-	epoch    int64            // offered, and accepted
+	offered  *lineage.Lineage // the leader's lineage; nil if it has sent none
+	epoch    int64            // from LEADERINFO
 	state    learnerState
-	snap     bool       // the tree is the leader's, and is not queued for the disk yet
-	treeZxid proto.Zxid // the last transaction that has gone into the tree of a SNAP
-	diffEnd  proto.Zxid // where a DIFF says that the history ends
-	previous proto.Zxid // of the proposals during synchronisation, for their order
+	snap     bool       // a SNAP is loaded, and saving it has not been requested yet
+	treeZxid proto.Zxid // after a SNAP, the last transaction applied to the tree
+	diffEnd  proto.Zxid // the last zxid of the history, according to DIFF
+	previous proto.Zxid // the last proposal received during synchronisation, to detect gaps
 
-	snapshotEnd   lineage.SnapshotEnd // for the note, while snap
-	treeFuzzyUpTo proto.Zxid          // Restored.Shows of the leader's tree
+	snapshotEnd   lineage.SnapshotEnd // while snap is set: the SNAP's last transaction, for the lineage file
+	treeFuzzyUpTo proto.Zxid          // the SNAP may contain parts of transactions up to here
 
 	hasNewLeader bool
-	// owesTreeAck says that proposals after NEWLEADER go into the snapshot. The log acknowledges none of those.
+	// owesTreeAck means that proposals after NEWLEADER go into the snapshot instead of the log, so they need their own
+	// ACK.
 	owesTreeAck bool
 
-	// Received during synchronisation and not logged; the first few are decided.
+	// buffered holds the transactions received during synchronisation that are not logged yet. The first
+	// bufferedCommitted of them are committed.
 	buffered          []Entry
 	bufferedCommitted int
 
-	membership    *quorum.Config // NEWLEADER's
+	membership    *quorum.Config // from NEWLEADER
 	unacked       []proto.Zxid   // queued for the log and not acknowledged yet
-	batchEnd      proto.Zxid     // the last proposal among the packets being processed; only a hint for slice sizes
-	postponed     []Packet       // waiting for a restore
+	batchEnd      proto.Zxid     // the last proposal in the current batch of packets; only a capacity hint
+	postponed     []Packet       // packets received while the driver loads or truncates the data
 	servesClients bool
 
-	// For an observer behind a master: the leader that each voter reports.
+	// An observer behind an observer master confirms its leader by asking the voters: see ask.
 	reports   map[int64]report
 	confirmed bool
 	askAt     time.Duration
@@ -64,26 +65,26 @@ type learner struct {
 	keepaliveAt time.Duration // see sendKeepalive
 
 	pings liveness.Uplink
-	ahead proto.Zxid // the leader's last proposal, as of the last ping
+	ahead proto.Zxid // the leader's last proposal, as of its last ping
 }
 
 type learnerState uint8
 
 const (
 	dialing          learnerState = iota
-	sentInfo                      // FOLLOWERINFO
-	sentEpoch                     // ACKEPOCH is sent, or waits for the epoch to be saved
-	receivingHistory              // DIFF, TRUNC or SNAP has come
-	savingHistory                 // the history is complete, and NEWLEADER is acknowledged when all is saved
-	ackedHistory
-	serving
+	sentInfo                      // FOLLOWERINFO or OBSERVERINFO is sent
+	sentEpoch                     // ACKEPOCH is sent, or waits for acceptedEpoch to be saved
+	receivingHistory              // DIFF, TRUNC or SNAP has arrived
+	savingHistory                 // the history is complete, and is being written to disk
+	ackedHistory                  // NEWLEADER is acknowledged
+	serving                       // UPTODATE has arrived
 )
 
 func newLearner(p *Peer, leader int64) *learner {
 	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing, lastHeard: p.now}
 }
 
-// start dials, once this peer is known to follow.
+// start dials the leader. An observer may dial an observer master instead, and may wait a random time first.
 func (f *learner) start() {
 	p := f.p
 	wait := time.Duration(0)
@@ -104,10 +105,10 @@ func (f *learner) start() {
 	f.lastHeard = f.dialAt
 }
 
-// handleStaleLeader handles a leader whose epoch is older than this server's last transaction. A quorum
-// began that later epoch, so the votes may be stale, and the server asks again. If the answer
-// stays the same, the others have lost their data or this server has another ensemble's. It
-// stops then, since the leader would erase its data. Another lineage does not get this far.
+// handleStaleLeader handles an elected leader whose epoch is older than this server's last transaction. A quorum began
+// that later epoch, so the votes may be stale, and the server starts another election. If the result persists, either
+// the others have lost their data or this server has another ensemble's. It then stops, because the leader would erase
+// its data. (A leader with a different lineage is rejected earlier, in the election.)
 func (f *learner) handleStaleLeader(epoch int64) {
 	p := f.p
 	if p.staleLeaders++; p.staleLeaders > 2 {
@@ -143,6 +144,7 @@ func (f *learner) leave() {
 	}
 }
 
+// linkUp starts discovery by sending FOLLOWERINFO or OBSERVERINFO.
 func (f *learner) linkUp(id LinkID) {
 	p := f.p
 	f.link, f.state, f.lastHeard = id, sentInfo, p.now
@@ -154,9 +156,8 @@ func (f *learner) linkUp(id LinkID) {
 	p.send(id, p.descent.withCard(pkt))
 }
 
-// A connection that ends before the leader's first packet counts as refused: a proxy accepts
-// even if the leader does not listen yet. The learner dials again, since after a new election
-// it would be too early once more.
+// A connection that ends before the leader's first packet is treated as refused, because a proxy accepts connections
+// even if the leader is not listening yet. The learner redials; after a new election it would be too early again.
 const (
 	redialFor   = 500 * time.Millisecond
 	redialPause = 20 * time.Millisecond
@@ -173,7 +174,7 @@ func (f *learner) linkDown(ev LinkDown) {
 		f.lastHeard = f.dialAt
 		return
 	}
-	if up && f.server == f.leader { // the election need not wait for it
+	if up && f.server == f.leader { // so that the election does not wait for the old leader
 		f.p.election.reachable(f.leader, false)
 	}
 	if !up {
@@ -182,15 +183,16 @@ func (f *learner) linkDown(ev LinkDown) {
 	f.p.look("lost the connection to the leader", "leader", f.leader, "via", f.server, "err", ev.Err)
 }
 
+// timeout returns how long the leader may be unresponsive in the current state.
 func (f *learner) timeout() time.Duration {
 	switch {
 	case f.state == dialing:
-		// The driver gives up dialling by itself.
+		// The driver has its own, shorter timeout for dialling.
 		return f.p.opt.init() + time.Duration(f.p.opt.ConnectLimit)*f.p.opt.Tick
 	case f.state < savingHistory:
 		return f.p.opt.init()
 	case f.state == savingHistory:
-		return 2 * f.p.opt.init() // a snapshot may be in progress
+		return 2 * f.p.opt.init() // writing a snapshot may take long
 	}
 	return f.p.opt.sync()
 }
@@ -215,8 +217,8 @@ func (f *learner) tick() {
 	}
 }
 
-// sendKeepalive sends the leader a vote now and then, while the ACK of NEWLEADER is outstanding. Otherwise the
-// leader would drop this learner after initLimit, and begin the same long synchronisation again.
+// sendKeepalive periodically sends the leader a vote until NEWLEADER is acknowledged. Otherwise the leader would drop
+// this learner after initLimit, and start the same long synchronisation again.
 func (f *learner) sendKeepalive() {
 	if f.p.now >= f.keepaliveAt {
 		f.keepaliveAt = f.p.now + f.p.opt.init()/4
@@ -224,6 +226,7 @@ func (f *learner) sendKeepalive() {
 	}
 }
 
+// wake returns when tick is next needed.
 func (f *learner) wake() time.Duration {
 	if f.p.restoring != nil || f.p.detector.Health.Busy {
 		return never
@@ -245,6 +248,7 @@ func (f *learner) received(ev Received) {
 	f.process(ev.Packets)
 }
 
+// process handles packets in order, after any postponed ones. It postpones the rest if one of them starts a restore.
 func (f *learner) process(packets []Packet) {
 	p := f.p
 	if len(f.postponed) > 0 {
@@ -271,6 +275,7 @@ func (f *learner) process(packets []Packet) {
 	f.startServing()
 }
 
+// handlePacket dispatches one packet by the learner's state. An error makes the learner leave this leader.
 func (f *learner) handlePacket(pkt *Packet) error {
 	switch {
 	case pkt.Type == proto.PacketPing:

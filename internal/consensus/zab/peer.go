@@ -11,12 +11,15 @@ import (
 	"paddock/proto"
 )
 
-// Peer is one server's part in an ensemble. Use New, then Step.
+// Peer is one server's Zab state machine. Create it with New, and drive it with Step from a single goroutine, which
+// owns all of its state.
 //
-// Its history is what it has logged: committed transactions, the newest of them in window,
-// followed by pending ones. Pending transactions outlive an election, and the next leader
-// commits or truncates them. A transaction goes to the tree as soon as a quorum has logged it,
-// even if this server's own disk is behind.
+// Its history is its transaction log: committed transactions, the newest of which are cached in window, followed by
+// pending ones. Pending transactions survive an election, and the next leader commits or truncates them. A transaction
+// is applied as soon as a quorum has logged it, even if this server's own disk is behind.
+//
+// The Zab roles are in election, leader and learner. The fields descent, succession, list, managed, digest, renewal and
+// detector are extensions (docs/internals/consensus.md#components).
 type Peer struct {
 	opt Options
 	sid int64
@@ -25,72 +28,71 @@ type Peer struct {
 
 	started time.Duration // the time of the first step
 
-	committedConfig, proposedConfig *quorum.Config // seen is nil unless newer than committed
+	committedConfig, proposedConfig *quorum.Config // proposedConfig is nil unless it is newer
 
-	acceptedEpoch, currentEpoch int64
+	acceptedEpoch, currentEpoch int64 // as in Zab; saving them may still be in progress
 	peerAcceptedEpoch           int64 // the latest epoch that another voter is known to have accepted
 	refusedTruncation           refusedTruncation
-	remotes                     map[int64]*remote // by sid
+	remotes                     map[int64]*remote // what is known about other servers, by server id
 	warned                      map[string]bool   // see warnOnce
-	self                        quorum.Member     // this server, as others know it: see learnName
+	self                        quorum.Member     // this server's membership entry, as others know it; see learnName
 	descent                     descentCheck
 	succession                  succession
-	lineageStatus               LineageStatus // the last in Out
+	lineageStatus               LineageStatus // the value last reported in Out
 
-	last          proto.Zxid // last logged or queued for the log
-	logged        proto.Zxid // the same without volatile transactions
-	durable       proto.Zxid // of those, what survives a crash
-	lastCommitted proto.Zxid // committed by a quorum, and handed to the tree
-	pending       []Entry    // decided < zxid <= last
-	fuzzyUpTo     proto.Zxid // the tree includes parts of the transactions up to here: see learner.show
+	last          proto.Zxid // the last transaction that is logged or queued for the log
+	logged        proto.Zxid // like last, but without the transactions that are only in memory (see volatile)
+	durable       proto.Zxid // the last transaction that would survive a crash
+	lastCommitted proto.Zxid // the commit index: everything up to it has been passed to Out.Commit
+	pending       []Entry    // uncommitted transactions: lastCommitted < zxid <= last
+	fuzzyUpTo     proto.Zxid // the tree may contain parts of transactions up to here; see learner.startServing
 	window        window
 
-	// The tree holds what the log does not: a SNAP was loaded that is not yet on
-	// disk.
+	// treeDirty means that the tree was loaded from a SNAP that is not on disk yet.
 	treeDirty bool
 
-	opsIssued, opsDone uint64       // disk operations given out, and done
-	diskWaiters        []diskWaiter // what waits for them, in order
+	opsIssued, opsDone uint64       // number of disk operations issued and completed
+	diskWaiters        []diskWaiter // in the order of their operations
 	restoring          *restoring
 	renewal            renewal
 	digest             *digestCheck
-	managed            *managedMembers // nil: see State.Managed
+	managed            *managedMembers // nil unless State.Managed is set
 	list               fixedList
 
 	role         proto.PeerState
 	stage        Stage
-	settling     bool // looking, but not voting until the disk operations are done
+	settling     bool // LOOKING, but not voting until the disk operations are done; see settle
 	election     *election
 	lead         *leader
 	learn        *learner
-	master       *master // beside learn, of a follower that serves observers
+	master       *master // set in addition to learn on a follower that serves observers
 	masters      masters
-	lookAt       time.Duration // no election begins before
-	staleLeaders int           // how often in a row the elected leader was behind this server: see learner.behind
-	volatile     bool          // tree and history are past what the disk has: NoLog
-	heir         int64         // the sid that a leader votes for when it hands over; 0: none
+	lookAt       time.Duration // the next election begins no earlier than this
+	staleLeaders int           // consecutive elections whose winner was behind this server
+	volatile     bool          // with Options.NoLog: the tree and history are ahead of the disk
+	heir         int64         // in a leadership transfer, the server that this one votes for; otherwise 0
 	heirEnds     time.Duration // when that vote is withdrawn
-	appointed    *vote         // the leader that a reconfig has named: there is no election
-	epoch        int64         // agreed with the current leader
+	appointed    *vote         // the leader that a reconfig has named, to be followed without an election
+	epoch        int64         // the epoch agreed with the current leader
 	tookRole     time.Duration
 
 	keeperLacking string // why Keeper's operations are not offered, as last logged
 	detector      failureDetector
 }
 
-// refusedTruncation names the server and epoch that asked for a truncation which this server
-// could not do. It asks for a SNAP next time: see handleLeaderInfo. The zero value means none.
+// refusedTruncation identifies the leader and epoch of a TRUNC that this server could not perform. It then asks for a
+// SNAP: see handleLeaderInfo. The zero value means none.
 type refusedTruncation struct{ server, epoch int64 }
 
-// diskWaiter is work that waits for a disk operation.
+// diskWaiter is work that waits until disk operation number op has completed.
 type diskWaiter struct {
 	op   uint64
-	zxid proto.Zxid // of an append: its last; of a snapshot: what it holds
+	zxid proto.Zxid // the last zxid that the append or snapshot makes durable, or 0
 	snap bool
 	then func()
 }
 
-// New returns a peer that has not begun: the first Step, of any event, does.
+// New returns an idle peer. The first Step, with any event, starts the election.
 func New(opt Options, st State) *Peer {
 	opt.defaults()
 	p := &Peer{
@@ -132,8 +134,8 @@ func New(opt Options, st State) *Peer {
 	return p
 }
 
-// Step handles one event and returns the driver's work. now never goes back. Anything that
-// must follow a disk write is returned only by the Step that reports that write.
+// Step handles one event, and returns the work for the driver. now must not decrease. A message that depends on a disk
+// write is returned only by the Step that reports the write as Saved.
 func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	p.now = max(p.now, now)
 	if p.started == never {
@@ -209,8 +211,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	return &p.out
 }
 
-// resetOut clears the previous output. It reuses only the outermost slices; the driver may keep
-// the inner ones.
+// resetOut clears the previous output. It reuses only the outermost slices, so the driver may keep the inner ones.
 func (p *Peer) resetOut() {
 	o := &p.out
 	clear(o.Commit)
@@ -307,6 +308,7 @@ func (p *Peer) received(ev Received) {
 	}
 }
 
+// barrier starts a sync. A server that is not a serving leader fails its own, and ignores a learner's.
 func (p *Peer) barrier(ev Barrier) {
 	if p.lead != nil && p.lead.serving {
 		p.lead.barrier(ev)
@@ -315,6 +317,7 @@ func (p *Peer) barrier(ev Barrier) {
 	}
 }
 
+// send queues packets for a link, in the same Sending as the previous ones if possible.
 func (p *Peer) send(link LinkID, packets ...Packet) {
 	if k := len(p.out.Send); k > 0 && p.out.Send[k-1].Link == link {
 		s := &p.out.Send[k-1]
@@ -326,6 +329,7 @@ func (p *Peer) send(link LinkID, packets ...Packet) {
 
 func (p *Peer) close(link LinkID, why string) { p.out.Close = append(p.out.Close, Closing{link, why}) }
 
+// line adds a line to the operator's log.
 func (p *Peer) line(warn bool, text string, args ...any) {
 	p.out.Log = append(p.out.Log, Line{warn, text, args})
 }
@@ -335,5 +339,5 @@ func packet(t proto.PacketType, z proto.Zxid) Packet {
 	return Packet{Packet: proto.Packet{Type: t, Zxid: z}}
 }
 
-// epochZxid is the zxid that stands for an epoch as a whole.
+// epochZxid returns the zxid with counter 0 that represents an epoch in packets.
 func epochZxid(epoch int64) proto.Zxid { return proto.Zxid(epoch << 32) }

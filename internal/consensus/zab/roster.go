@@ -13,18 +13,19 @@ import (
 	"paddock/proto"
 )
 
+// learnerStage is how far a learner has got in joining. The stages are passed in order.
 type learnerStage uint8
 
 const (
-	isNew          learnerStage = iota // nothing heard
-	hasInfo                            // FOLLOWERINFO
-	ackedEpoch                         // ACKEPOCH
-	sentNewLeader                      // sent NEWLEADER
-	ackedNewLeader                     // acknowledged it
-	sentUpToDate                       // sent UPTODATE
+	isNew          learnerStage = iota // connected, nothing received
+	hasInfo                            // FOLLOWERINFO or OBSERVERINFO received
+	ackedEpoch                         // ACKEPOCH received
+	sentNewLeader                      // the history and NEWLEADER are sent, but not acknowledged
+	ackedNewLeader                     // NEWLEADER acknowledged; waiting for the leader to have a quorum
+	sentUpToDate                       // UPTODATE sent; the learner is serving
 )
 
-// learnerLink is a learner as its leader knows it.
+// learnerLink is the leader's record of one connected learner.
 type learnerLink struct {
 	link     LinkID
 	sid      int64
@@ -32,32 +33,31 @@ type learnerLink struct {
 	stage    learnerStage
 	lineage  learnerLineage
 
-	acceptedNewEpoch bool // it has accepted the new epoch from this leader
-	ahead            bool // its ACKEPOCH showed a later history than this leader's
-	hasHistory       bool // its ACKEPOCH showed an epoch or a transaction
-	last             proto.Zxid
-	probing          bool
-	bySnapshot       bool       // it is, or was, brought up to date by SNAP
-	forward          bool       // proposals and commits go to it
+	acceptedNewEpoch bool       // it accepted the new epoch from this leader, not from an earlier one
+	ahead            bool       // its ACKEPOCH showed a later history than this leader's
+	hasHistory       bool       // its ACKEPOCH showed a currentEpoch or a transaction
+	last             proto.Zxid // the last zxid in its ACKEPOCH
+	probing          bool       // waiting for Probed, to choose between DIFF and SNAP
+	bySnapshot       bool       // it is or was synchronised by SNAP
+	forward          bool       // it gets new proposals and commits
 	sentUpTo         proto.Zxid // the last transaction sent
-	acked            proto.Zxid
+	acked            proto.Zxid // it has logged everything up to here
 
 	lastHeard        time.Duration
-	deadline         time.Duration // until when it counts as synced
-	awaitedAck       proto.Zxid    // a proposal whose ack is awaited
-	awaitedSince     time.Duration
-	lastProposalSent proto.Zxid // the last proposal sent
+	deadline         time.Duration // it counts as alive until then
+	awaitedAck       proto.Zxid    // the proposal whose ACK is being timed, or 0
+	awaitedSince     time.Duration // when that timing began
+	lastProposalSent proto.Zxid    // the last proposal sent
 
 	pulse
 }
 
-// roster is the learners of a server that brings others up to date: of a leader,
-// or of a follower that is an observer master.
+// roster is the set of learners of a leader, or of a follower that is an observer master.
 type roster struct {
 	p               *Peer
-	learners        []*learnerLink // in the order they came
+	learners        []*learnerLink // in the order in which they connected
 	byLink          map[LinkID]*learnerLink
-	lastAssignedSid int64 // sids handed to learners without one, falling from -1
+	lastAssignedSid int64 // learners without a server id get -1, -2 and so on
 	naming          descent.Naming
 }
 
@@ -70,7 +70,7 @@ func (r *roster) linkUp(id LinkID) {
 	r.byLink[id] = f
 }
 
-// forgetLink forgets a learner whose connection has ended.
+// forgetLink removes the learner whose connection has ended.
 func (r *roster) forgetLink(ev LinkDown) {
 	f := r.byLink[ev.Link]
 	if f == nil {
@@ -102,7 +102,7 @@ func (r *roster) drop(f *learnerLink, why string) {
 	r.forget(f)
 }
 
-// recordHeard notes that a learner has sent something; nil for an unknown one.
+// recordHeard records that a learner is alive, and returns it. It returns nil for an unknown link.
 func (r *roster) recordHeard(id LinkID) *learnerLink {
 	f := r.byLink[id]
 	if f == nil {
@@ -117,8 +117,8 @@ func (r *roster) recordHeard(id LinkID) *learnerLink {
 	return f
 }
 
-// savingLink returns the link of a learner that signals that it is still saving the history. It may
-// send nothing on its link before the ACK of NEWLEADER, so it sends a vote instead.
+// savingLink returns the link of the learner that sent ev as a keepalive, or 0. A learner may send nothing on its link
+// before it acknowledges NEWLEADER, so it sends votes while it saves the history (see learner.sendKeepalive).
 func (r *roster) savingLink(ev Notified) LinkID {
 	for _, f := range r.learners {
 		if f.sid == ev.From && f.stage == sentNewLeader && ev.Note.State != proto.Looking {
@@ -128,7 +128,7 @@ func (r *roster) savingLink(ev Notified) LinkID {
 	return 0
 }
 
-// readLearnerInfo reads a learner's first packet, or returns why it is refused.
+// readLearnerInfo reads a learner's first packet. It returns why the learner is refused, or "".
 func (r *roster) readLearnerInfo(f *learnerLink, pkt *Packet) (why string) {
 	switch pkt.Type {
 	case proto.PacketFollowerInfo:
@@ -146,7 +146,7 @@ func (r *roster) readLearnerInfo(f *learnerLink, pkt *Packet) (why string) {
 	case 12:
 		info.ServerID = int64(binary.BigEndian.Uint64(pkt.Data))
 		info.Protocol = int32(binary.BigEndian.Uint32(pkt.Data[8:]))
-	default: // of servers before 3.4, which know no LEADERINFO
+	default: // from a server before 3.4, which does not know LEADERINFO
 		info.Protocol = 1
 	}
 	f.sid = info.ServerID
@@ -169,7 +169,7 @@ func (r *roster) readLearnerInfo(f *learnerLink, pkt *Packet) (why string) {
 	return r.admit(f, pkt)
 }
 
-// checkSyncLimit returns why an observer cannot be synchronised now, or "". Voters always can.
+// checkSyncLimit returns why an observer cannot be synchronised now, or "". Followers are never limited.
 func (r *roster) checkSyncLimit(f *learnerLink, bySnapshot bool) (why string) {
 	most, what := r.p.opt.DiffSyncs, "a DIFF"
 	if bySnapshot {
@@ -190,14 +190,15 @@ func (r *roster) checkSyncLimit(f *learnerLink, bySnapshot bool) (why string) {
 	return fmt.Sprintf("%d learners are being sent %s", n, what)
 }
 
-// sendLeaderInfo sends a learner the epoch that it is to follow in.
+// sendLeaderInfo proposes an epoch to a learner.
 func (r *roster) sendLeaderInfo(f *learnerLink, epoch int64) {
 	pkt := packet(proto.PacketLeaderInfo, epochZxid(epoch))
 	pkt.Data = binary.BigEndian.AppendUint32(nil, uint32(proto.QuorumProtocol))
 	r.p.send(f.link, pkt)
 }
 
-// readAckEpoch reads a learner's ACKEPOCH. current is -1 if it had accepted the epoch before.
+// readAckEpoch reads a learner's ACKEPOCH, and advances its stage. current is its currentEpoch, or -1 if it had already
+// accepted the epoch or keeps no log. why is set if the packet is invalid.
 func (f *learnerLink) readAckEpoch(pkt *Packet) (current int64, why string) {
 	if pkt.Type != proto.PacketAckEpoch || len(pkt.Data) < 4 {
 		return 0, fmt.Sprintf("it sent a packet of type %d instead of ACKEPOCH", pkt.Type)
@@ -206,6 +207,7 @@ func (f *learnerLink) readAckEpoch(pkt *Packet) (current int64, why string) {
 	return int64(int32(binary.BigEndian.Uint32(pkt.Data))), ""
 }
 
+// sendUpToDate lets a learner start serving.
 func (r *roster) sendUpToDate(f *learnerLink) {
 	if l := r.p.lead; l != nil {
 		l.settleName()
@@ -217,19 +219,19 @@ func (r *roster) sendUpToDate(f *learnerLink) {
 	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
 }
 
+// dropOverdue disconnects the learners that have timed out, unless this server is too busy to read their packets.
 func (r *roster) dropOverdue() {
 	if r.p.detector.Health.Busy || !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
 		return
 	}
-	for _, f := range slices.Clone(r.learners) { // drop takes them out
+	for _, f := range slices.Clone(r.learners) { // drop modifies r.learners
 		if why := r.overdue(f); why != "" {
 			r.drop(f, why)
 		}
 	}
 }
 
-// packetDeadline returns the deadline for a learner's next packet. One that waits for UPTODATE has
-// none.
+// packetDeadline returns when a learner's next packet is due. A learner that waits for UPTODATE has no deadline.
 func (r *roster) packetDeadline(f *learnerLink) time.Duration {
 	switch f.stage {
 	case ackedNewLeader:

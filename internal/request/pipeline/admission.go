@@ -10,47 +10,47 @@ import (
 	"paddock/proto"
 )
 
-// Limits decide when a request is admitted (docs/protocol/client.md#limits). 0 means none.
+// Limits decide when a request is admitted (docs/protocol/client.md#limits). Unless noted, 0 means no limit.
 type Limits struct {
-	OutstandingMax int // requests in flight above which clients that have one are not read
-	WritingMax     int // bytes of writes in flight above which their client is not read
-	ThrottleMax    int // requests in flight above which no client is read
+	OutstandingMax int // at this many requests in flight, clients with a queued request wait
+	WritingMax     int // a client waits while its writes in flight exceed this many bytes
+	ThrottleMax    int // at this many requests in flight, all clients wait
 
-	ThrottleStale   bool          // a throttled request is dropped if its connection has closed
-	ThrottleLate    bool          // or if it has waited longer than its session's timeout
+	ThrottleStale   bool          // drop a throttled request if its connection has closed
+	ThrottleLate    bool          // drop a throttled request that has waited longer than its session timeout
 	ThrottledOpWait time.Duration // a request that waited longer gets ErrThrottled
-	LargeThreshold  int           // bytes above which a request is large; <= 0 is off
-	LargeMax        int64         // bytes of large requests in flight; 0 admits none
+	LargeThreshold  int           // a request is large above this many bytes; <= 0 is off
+	LargeMax        int64         // bounds the bytes of large requests in flight; 0 admits none
 }
 
-// admission has the limits in force, and counts what the admitted requests hold of them. It decides,
-// and gates.go does the waiting. Any goroutine may use it.
+// admission holds the current limits and counts what admitted requests use of them. It never blocks: the waiting is in
+// gates.go. Any goroutine may use it.
 type admission struct {
 	limits atomic.Pointer[activeLimits]
 	rules  limiter.Limiter
 
 	outstanding inflightCounter // writes and syncs in flight
-	largeBytes  atomic.Int64    // of the large writes among them
+	largeBytes  atomic.Int64    // total size of the large writes in flight
 	input       inputBudget
 }
 
-// activeLimits are the options that SetLimits replaces. Read them here, not in Options.
+// activeLimits are the options that SetLimits can change at run time. Read them here, not in Options.
 type activeLimits struct {
 	Limits
-	minTimeout, maxTimeout time.Duration // of the sessions that connect from now on
+	minTimeout, maxTimeout time.Duration // bounds on the session timeout of new connections
 	bucket                 *TokenBucket
 	slowRequest            time.Duration
 	enforceQuota           bool
 }
 
-// clientAdmission is what admission knows of one client. Any goroutine may use it.
+// clientAdmission is the admission state of one client. Any goroutine may use it.
 type clientAdmission struct {
 	rules     limiter.Conn
 	input     clientInput
-	heard     atomic.Int64 // touchIfHeard has counted all that arrived before this time
-	admitted  atomic.Bool  // a request has passed the rules
-	blocked   atomic.Bool  // its reader waits for writes to be committed
-	overtaken atomic.Bool  // a transaction of another came between two of its own; letOthersPass clears it
+	heard     atomic.Int64 // touchIfHeard has renewed the session for all input up to this time
+	admitted  atomic.Bool  // at least one request has passed the rate limits
+	blocked   atomic.Bool  // its reader is waiting for writes to commit
+	overtaken atomic.Bool  // another transaction was applied between two of its writes; see letOthersPass
 }
 
 func (a *admission) init(opt *Options) {
@@ -70,19 +70,19 @@ func (a *admission) set(opt *Options) {
 	a.rules.Set(opt.Rules)
 }
 
-// negotiate returns the timeout that a session gets if its client asks for askedMs.
+// negotiate returns the session timeout granted to a client that asks for askedMs.
 func (l *activeLimits) negotiate(askedMs int32) int32 {
 	asked := time.Duration(askedMs) * time.Millisecond
 	return int32(min(max(asked, l.minTimeout), l.maxTimeout).Milliseconds())
 }
 
-// largeFits reports whether the large requests in flight leave room for q.
+// largeFits reports whether req fits within LargeMax, given the large requests in flight.
 func (a *admission) largeFits(l *Limits, req *request) bool {
 	n := l.largeSize(req)
 	return n == 0 || a.largeBytes.Load()+int64(n) <= l.LargeMax
 }
 
-// countLarge counts a write among the large requests in flight, if it is one.
+// countLarge adds a write to largeBytes if it is large.
 func (a *admission) countLarge(r *queuedRequest) {
 	r.largeBytes = a.limits.Load().largeSize(&r.request)
 	if r.largeBytes > 0 {
@@ -90,7 +90,7 @@ func (a *admission) countLarge(r *queuedRequest) {
 	}
 }
 
-// count counts writes and syncs as in flight.
+// count adds writes and syncs to the requests in flight.
 func (a *admission) count(list ...*queuedRequest) {
 	for _, r := range list {
 		r.counted = true
@@ -98,7 +98,7 @@ func (a *admission) count(list ...*queuedRequest) {
 	a.outstanding.n.Add(int64(len(list)))
 }
 
-// uncount takes requests out of the limits. A second call for a request does nothing.
+// uncount releases everything that the requests hold against the limits. It is idempotent.
 func (a *admission) uncount(list ...*queuedRequest) {
 	var n, common int64
 	for _, r := range list {
@@ -124,7 +124,7 @@ func (a *admission) uncount(list ...*queuedRequest) {
 	}
 }
 
-// wakeAll makes all readers that wait for a limit look at it again.
+// wakeAll makes every reader that waits at a limit check it again.
 func (a *admission) wakeAll() {
 	a.outstanding.wake()
 	a.rules.WakeAll()
@@ -132,7 +132,7 @@ func (a *admission) wakeAll() {
 
 // largeSize returns the size of a request if it counts as large, and 0 otherwise.
 func (l *Limits) largeSize(req *request) int {
-	if req.operation == keeperMultiRead { // it stands for many small requests, and waits for memory of its own
+	if req.operation == keeperMultiRead { // it bundles many small reads, and has its own memory budget
 		return 0
 	}
 	if n := headerLen + len(req.body); l.LargeThreshold > 0 && n > l.LargeThreshold {
@@ -141,7 +141,7 @@ func (l *Limits) largeSize(req *request) int {
 	return 0
 }
 
-// mayThrottle reports whether q gets ErrThrottled if it has waited for longer than ThrottledOpWait.
+// mayThrottle reports whether ThrottledOpWait applies to req.
 func (l *Limits) mayThrottle(req *request) bool {
 	return l.ThrottledOpWait > 0 && req.operation.kind != kindPing && req.op != proto.OpCloseSession
 }

@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// TokenBucket limits the rate of new connections
-// (docs/protocol/client.md#connection-throttle).
+// TokenBucket limits the rate of new connections (docs/protocol/client.md#connection-throttle). The exported fields are
+// Apache ZooKeeper's connection_throttle settings, and are immutable.
 type TokenBucket struct {
 	Capacity, FillCount        int
 	FillTime                   time.Duration
 	NewCost, RenewCost         int
-	FreezeTime                 time.Duration // between changes of the drop probability; <= 0 is off
+	FreezeTime                 time.Duration // minimum time between changes to drop; <= 0 is off
 	Increase, Decrease, Margin float64
 
 	mu       sync.Mutex
 	tokens   int
 	filled   time.Time
-	drop     float64 // probability
+	drop     float64 // probability of dropping a connection
 	adjusted time.Time
 }
 
-// take pays for one connection, and reports false if it must be dropped. luck is a
-// random number from 0 to 1.
+// take spends the tokens for one connection, and reports false if it must be dropped. renew means that it resumes a
+// session. random is uniform in [0, 1).
 func (t *TokenBucket) take(renew bool, now time.Time, random float64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,57 +11,56 @@ import (
 	"paddock/internal/request/limiter"
 )
 
-// FreeInput is how many bytes a connection may always hold of a request, so that no ping or delete waits for
-// memory. It may read as many ahead of a request that waits.
+// FreeInput is the number of bytes of a request that a connection may always buffer, so that pings and deletes never
+// wait for memory. A throttled connection may also read ahead by this much.
 const FreeInput = 1 << 10
 
-// inputBudget bounds the memory of requests, from their first bytes until they are answered
-// (docs/operate/sizing.md#requests-and-responses). It only makes clients wait.
+// inputBudget bounds the memory of requests, from their first byte until their response
+// (docs/operate/sizing.md#requests-and-responses). It delays requests, and never rejects them. Any goroutine may use
+// it.
 //
-// Requests take the common share without asking. While that is full, connections are read in steps of FreeInput, and
-// a longer frame stays in its socket until it has a claim on another share. Each kind of frame has its own, so that a
-// flood of one kind does not hold up the others.
+// The budget is divided into equal shares. Normally requests are just counted in the common share. While that is full,
+// connections are read FreeInput bytes at a time, and a longer frame stays in its socket until it gets a claim on one
+// of the other shares. Each kind of frame has its own share, so a flood of one kind does not delay the others.
 type inputBudget struct {
-	share  atomic.Int64 // the size of each share
-	common atomic.Int64 // bytes of frames and writes without a claim, and of readers that wait
+	share  atomic.Int64 // bytes in each share
+	common atomic.Int64 // bytes used by frames and writes that have no claim, and by waiting readers
 
 	short limiter.Budget // frames up to shortFrame, and deletes
-	long  limiter.Budget // other frames; those that a rate holds have the budgets of their rules instead
-	ahead atomic.Int64   // bytes that the connections of held clients have read ahead
+	long  limiter.Budget // other frames, except that each rate limit has its own budget
+	ahead atomic.Int64   // bytes that throttled connections have read ahead
 
-	batches limiter.Budget // Keeper's batches above Options.MaxRequest; it has batchShares of Options.MaxBatch
+	batches limiter.Budget // Keeper's multiReads above Options.MaxRequest; sized by batchShares
 }
 
 const (
-	inputShares = 5 // common, short, long, all rules together, and ahead
+	inputShares = 5 // common, short, long, ahead, and one for all rate limits
 	shortFrame  = 128 << 10
 
-	// frameCost is the memory of a write for each of its bytes: the frame, the request's copy, and the
-	// transaction on its way to the log.
+	// frameCost is the number of copies of a write in memory: the frame, the queued request and the transaction.
 	frameCost = 3
 
-	// waiterCost is the memory of a worker that waits: its goroutine, and the buffer of its last read. A reader that
-	// takes steps of FreeInput needs only what datalimit.ConnectionBytes includes. It counts the same, so that the
-	// steps stay short for as long as many readers wait.
+	// waiterCost is the memory of a waiting worker in bytes: its goroutine and its read buffer. A reader that reads
+	// FreeInput bytes at a time uses less, but is charged the same, so that reads stay small while many readers wait.
 	waiterCost = 26 << 10
 
-	maxReadAhead = 8 << 20 // bytes for one client; each look goes through all of them
+	maxReadAhead = 8 << 20 // bytes per client; every poll scans all of them
 
 )
 
-// clientInput is what one client holds of the inputBudget.
+// clientInput is one client's part of the inputBudget.
 type clientInput struct {
-	frame atomic.Pointer[limiter.Claim] // until the frame is served, or its write takes the claim over
-	dueBy atomic.Int64                  // when the frame counts as stalled; 0 unless the reader waits for it
+	frame atomic.Pointer[limiter.Claim] // claim of the current frame; a write takes it over
+	dueBy atomic.Int64                  // deadline for more of the frame; see SetAwaitingFrame
 	ahead atomic.Int64                  // its part of inputBudget.ahead
 
 	partial atomic.Int64 // see KeepsPartial
 }
 
-// sizeInput makes the budget for requests as large as the guaranteed one for responses.
+// sizeInput makes the request budget as large as the guaranteed part of the response budget.
 func (s *shared) sizeInput() { s.admission.input.share.Store(s.budget.MinCapacity() / inputShares) }
 
-// InputBytes returns the memory that requests hold, except in the shares of rate limits. An idle server has none.
+// InputBytes returns the memory that requests use, excluding the budgets of rate limits. It is 0 on an idle server.
 func (p *Pipeline) InputBytes() int64 {
 	in := &p.admission.input
 	return in.common.Load() + in.ahead.Load() + in.short.Used() + in.long.Used() + in.batches.Used()
@@ -73,17 +72,17 @@ func (c *Client) InputIsTight() bool {
 	return input.common.Load() > input.share.Load()
 }
 
-// KeepsPartial records that the connection has n bytes for a frame that no claim covers. The client's reader calls it.
+// KeepsPartial records that the connection buffers n bytes of a frame that has no claim. The client's reader calls it.
 func (c *Client) KeepsPartial(n int) {
 	partial := &c.admission.input.partial
-	bytes := int64(n - n%FreeInput) // so that short requests do not touch the shared count
+	bytes := int64(n - n%FreeInput) // round down, so that short requests do not touch the shared counter
 	if bytes != partial.Load() {
 		c.srv.admission.input.common.Add(bytes - partial.Swap(bytes))
 	}
 }
 
-// commonCost returns the bytes that a write in flight takes of the common share. The number of writes in flight
-// bounds the memory of short ones.
+// commonCost returns the bytes that a write in flight uses of the common share. Short writes are free, because the
+// limit on requests in flight already bounds their memory.
 func (r *queuedRequest) commonCost() int64 {
 	if r.claim != nil || len(r.body) < FreeInput {
 		return 0
@@ -114,8 +113,9 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	return input.long.Claim(cost, share)
 }
 
-// A frameClaim waits in turn only if its sender waits for the server. Otherwise senders that have stalled would get
-// the memory one after the other, and each would keep it for maxSilence.
+// A frameClaim is a frame's request for memory. It joins the waiting line only while senderWaits reports that the
+// client is blocked on the server; otherwise it takes only spare memory. If stalled senders could join the line, each
+// in turn would hold the memory for maxSilence.
 type frameClaim struct {
 	*limiter.Claim
 	senderWaits func() bool
@@ -128,12 +128,12 @@ func (f frameClaim) Pass(now time.Duration) (wait time.Duration) {
 	return f.PassIfSpare()
 }
 
-// maxSilence is how long nothing may arrive from a client while others wait for its memory. A congested link can
-// pause for seconds, but client libraries ping at least this often.
+// maxSilence is how long a client may send nothing while others wait for its memory. A congested link can pause for
+// seconds, but client libraries ping at least this often.
 func (c *Client) maxSilence() time.Duration { return c.timeout() / 3 }
 
-// SetAwaitingFrame records whether the reader is idle until more of a granted frame arrives. Only that time counts as
-// the sender's silence: on a server that is short of CPU, a reader can take seconds to process what it has received.
+// SetAwaitingFrame records whether the reader is idle, waiting for more of a frame whose memory is granted. Only idle
+// time counts against the sender, because an overloaded server can take seconds to process what it has received.
 func (c *Client) SetAwaitingFrame(idle bool) {
 	var due time.Duration
 	if idle {
@@ -147,7 +147,7 @@ func (in *clientInput) isOverdue(now int64) bool {
 	return due != 0 && due < now
 }
 
-// takeFrame returns the claim of the frame that is being served, or nil. The caller has to end it.
+// takeFrame removes and returns the claim of the current frame, or nil. The caller must cancel it eventually.
 func (in *clientInput) takeFrame() *limiter.Claim {
 	if in.frame.Load() == nil { // a swap costs more than a load
 		return nil
@@ -162,8 +162,8 @@ func (in *clientInput) releaseFrame() {
 	}
 }
 
-// KeepsAhead records that the connection has n bytes that it has read ahead. It returns how many more it may read.
-// The client's reader calls it.
+// KeepsAhead records that the connection has read ahead n bytes, and returns how many more it may read. The client's
+// reader calls it.
 func (c *Client) KeepsAhead(n int) (room int) {
 	input := &c.srv.admission.input
 	mine := int64(n)
@@ -173,7 +173,7 @@ func (c *Client) KeepsAhead(n int) (room int) {
 	return int(max(ofShare, FreeInput-mine, 0))
 }
 
-// disconnectStalledSenders disconnects the clients that do not send the frames for whose memory w waits.
+// disconnectStalledSenders disconnects the clients that hold memory for which w waits, but do not send their frames.
 func (s *shared) disconnectStalledSenders(w waiter) {
 	claim, ok := w.(frameClaim)
 	if !ok || !claim.SweepIsDue(s.now(), sweepPeriod) {

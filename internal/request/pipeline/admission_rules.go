@@ -13,14 +13,14 @@ import (
 	"paddock/proto"
 )
 
-// This file applies the rules of the keys limit.NAME. A client that no rule can match pays only
-// for loading a nil pointer.
+// This file applies the rules: the rate limits and connection limits of the limit.NAME settings. For a client that no
+// rule can match, they cost one pointer load per request.
 
-// RuleUsage returns the counts of the rules in force.
+// RuleUsage returns the counters of the current rules.
 func (s *shared) RuleUsage() []usage.RuleCounts { return s.admission.rules.Usage() }
 
-// Unmatched reports whether a rule in force names a znode that does not exist, or an identity that no
-// connection of this server has. A rule that shuts its identity out is meant to have no connections.
+// Unmatched reports whether a rule is probably mistyped: it names a znode that does not exist, or an identity that no
+// connection to this server has. A rule that allows no connections is expected to match none.
 func (s *shared) Unmatched(rule limit.Rule) bool {
 	if rule.Who.Scheme != limit.Path {
 		identified := func(c *Client) bool { return rule.Identifies(c.IDs()) }
@@ -34,10 +34,10 @@ func (s *shared) Unmatched(rule limit.Rule) bool {
 	return v.Find(rule.Who.ID) == 0
 }
 
-// checkConnectionRules returns why a rule refuses a handshake, or "".
+// checkConnectionRules returns why a connection limit refuses a handshake, or "".
 func (p *Pipeline) checkConnectionRules(c *Client) (why string) {
 	ids := c.IDs()
-	if p.opt.ACL.HasSuperLogin() { // any client may still prove to be the super user
+	if p.opt.ACL.HasSuperLogin() { // the client may still authenticate as the super user, who is exempt
 		ids = nil
 	}
 	var earlier limiter.Refusal
@@ -55,9 +55,9 @@ func (p *Pipeline) checkConnectionRules(c *Client) (why string) {
 
 func whyOverLimit(r limiter.Refusal) string { return "limit." + r.Rule + " allows no more connections" }
 
-// evict disconnects a client for which a rule has no place. Its session remembers that. A handshake
-// renews a session before the client says who it is, so a client that is shut out would otherwise
-// keep its locks for as long as it reconnects.
+// evict disconnects a client that exceeds a connection limit, and records the refusal in its session. A handshake
+// renews the session before the client authenticates, so without that record a rejected client could keep its locks by
+// reconnecting.
 func (c *Client) evict(r limiter.Refusal) {
 	c.session.Refused.Store(r)
 	c.srv.admission.rules.CountRefusal(r)
@@ -66,9 +66,9 @@ func (c *Client) evict(r limiter.Refusal) {
 	c.link.Hangup(whyOverLimit(r))
 }
 
-// endUnusedSession ends the session that a closed connection has opened, if a rule has refused the client before its
-// first request. A client gets its session before it says who it is, so its attempts could otherwise use up all
-// sessions. While there are enough, the session stays, so that its client can try again.
+// endUnusedSession closes the session of a connection that a limit rejected before its first request. A client gets a
+// session before it authenticates, so its retries could otherwise fill the memory with sessions. While memory is
+// plentiful the session stays, so that the client can retry with it.
 func (p *Pipeline) endUnusedSession(c *Client) {
 	m := c.admission.rules.Match()
 	refused := m != nil && m.Refusal.Refuses()
@@ -78,14 +78,14 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 		return
 	}
 	v := p.tree.View(c.number)
-	holdsLocks := v.NumEphemerals(c.session.ID()) > 0 // through a member that lacks the rule
+	holdsLocks := v.NumEphemerals(c.session.ID()) > 0 // created through a server that lacks the rule
 	v.Close()
 	if !holdsLocks {
 		p.End(c.session.ID())
 	}
 }
 
-// newTicket returns the ticket with which a request passes the rates of the rules, or nil if none applies.
+// newTicket returns the ticket with which req waits for the matching rate limits, or nil if none applies.
 func (req *request) newTicket(m *limiter.Match, maxRecord int) *limiter.Ticket {
 	kind := req.operation.kind
 	if m == nil || kind == kindPing || kind == kindSetWatches || kind == kindUnknown {
@@ -99,7 +99,7 @@ func (req *request) newTicket(m *limiter.Match, maxRecord int) *limiter.Ticket {
 	})
 }
 
-// onlyDeletes reports whether a request deletes znodes or fails. A multi may also have checks.
+// onlyDeletes reports whether req can only delete znodes. A multi may also contain checks.
 func (req *request) onlyDeletes(maxRecord int) bool {
 	isDelete := func(op proto.OpCode) bool { return op == proto.OpDelete || op == proto.OpRemoveRecursive }
 	if req.op != proto.OpMulti {

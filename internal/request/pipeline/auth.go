@@ -15,9 +15,10 @@ import (
 	"paddock/proto"
 )
 
-// Packets that authenticate are handled as soon as they are read. Their replies may
-// overtake those of earlier requests, and only later requests have the new identities.
-// auth and sasl report whether the connection goes on. If not, why is for the log.
+// auth serves an auth packet. It reports whether the connection stays open; if not, why is the reason to log.
+//
+// Auth and SASL packets bypass the request queue. Their responses may overtake those of earlier requests, and only
+// later requests get the new identities.
 
 func (c *Client) auth(req *request) (ok bool, why string) {
 	var a proto.Auth
@@ -58,8 +59,8 @@ func (s *shared) countEnsembleName(name []byte, granted bool) {
 	}
 }
 
-// The scheme digest grants an identity for any credentials. These bounds on a connection's
-// identities limit the memory that a stranger takes, and the time of each ACL check.
+// The digest scheme grants an identity for any credentials. These limits on one connection's identities bound the
+// memory that an anonymous client can take, and the time of each ACL check.
 const (
 	maxIDs     = 1024
 	maxIDBytes = 128 << 10
@@ -73,7 +74,7 @@ func tooMany(ids []acl.ID) bool {
 	return len(ids) > maxIDs || size > maxIDBytes
 }
 
-// sasl answers one token (docs/protocol/auth.md#sasl).
+// sasl responds to one SASL token (docs/protocol/auth.md#sasl). Its results are those of auth.
 func (c *Client) sasl(req *request) (ok bool, why string) {
 	var t proto.SASLToken
 	if err := jute.Unmarshal(req.body, &t); err != nil {
@@ -94,8 +95,8 @@ func (c *Client) sasl(req *request) (ok bool, why string) {
 	return code == proto.OK, why
 }
 
-// saslStep advances the connection's only exchange. Without SASL it returns neither a
-// token nor an error, as Apache's server does.
+// saslStep advances the connection's SASL exchange, of which it may have only one. If SASL is not configured, it
+// returns neither a token nor an error, like Apache ZooKeeper.
 func (c *Client) saslStep(token []byte) ([]byte, error) {
 	l, opt := &c.reader.login, &c.srv.opt
 	switch {
@@ -124,24 +125,24 @@ func (c *Client) saslStep(token []byte) ([]byte, error) {
 	return challenge, nil
 }
 
-// authFailed counts the connection's first failure. It returns why, or "" if the log
-// already has that line: many clients reconnect and fail again without end.
+// authFailed counts the connection's first authentication failure. It returns why, or "" if that reason was already
+// logged for this address, because many clients reconnect and fail in a loop.
 func (c *Client) authFailed(why string) string {
 	if c.reader.login.failed {
 		return ""
 	}
 	c.reader.login.failed = true
 	c.srv.counts.AuthFailed.Add(1)
-	c.RecordRefusal(usage.FailedLogin, "") // why may have a username
+	c.RecordRefusal(usage.FailedLogin, "") // omit why, which may contain a username
 	if c.srv.failures.Add(c.PeerIP, why, c.srv.now()) {
 		return ""
 	}
 	return why
 }
 
-// authDelay returns how long the client must wait before its credentials are checked.
-// Right ones wait too, or a guesser would take silence for a refusal and move on. A
-// connection waits once, and never so long that its session is at risk.
+// authDelay returns how long to wait before checking the credentials of a client whose address has failed often.
+// Correct credentials wait too, or an attacker could treat any delay as a failure and skip it. A connection waits at
+// most once, and never long enough to endanger its session.
 func (c *Client) authDelay() time.Duration {
 	if c.reader.login.delayed {
 		return 0

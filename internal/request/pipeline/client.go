@@ -22,7 +22,8 @@ import (
 	"paddock/proto"
 )
 
-// shared is the part of a Pipeline that its clients use. None of it needs Pipeline.mu.
+// shared is the part of a Pipeline that a Client can reach. Reading it never needs Pipeline.mu. The fields above the
+// atomics are set before serving begins, and are either immutable or safe for concurrent use.
 type shared struct {
 	opt      Options
 	tree     *tree.Tree
@@ -41,19 +42,19 @@ type shared struct {
 	slowLines, throttledLines, oversizeLines logging.Limiter
 
 	applied atomic.Int64 // zxid of the last batch that was applied
-	sweptAt atomic.Int64 // when disconnectStalled has last searched
+	sweptAt atomic.Int64 // when disconnectStalled last scanned the clients
 
-	paused        atomic.Bool // an election runs, and reads wait
-	loading       atomic.Bool // the tree is being replaced, so a view may take long
-	closed        atomic.Bool // no more writes are taken; set under Pipeline.mu
-	stopped       atomic.Bool // closed, and nothing waits for the requests in flight any more
-	keeperOffered atomic.Bool // clients get Keeper's operations; set under Pipeline.mu
+	paused        atomic.Bool // an election is running, so reads wait; set under Pipeline.mu
+	loading       atomic.Bool // Restore is replacing the tree, so opening a view may block
+	closed        atomic.Bool // shutting down: new writes are refused; set under Pipeline.mu
+	stopped       atomic.Bool // closed, and readers no longer wait for the requests in flight
+	keeperOffered atomic.Bool // Keeper's operations are available; set under Pipeline.mu
 
 	refusalsMu sync.Mutex
 	refusals   map[usage.RefusalKind]usage.Refusal
 
 	usageMu     sync.Mutex
-	recorder    atomic.Pointer[usage.Recorder] // nil while nobody looks; set under usageMu
+	recorder    atomic.Pointer[usage.Recorder] // nil unless paddock top is sampling; set under usageMu
 	usageReadAt time.Duration                  // the last call of Usage
 }
 
@@ -63,7 +64,7 @@ type Counts struct {
 	SessionsOpened   atomic.Int64
 	SessionsClosed   atomic.Int64
 	Expired          atomic.Int64
-	ExpiryPausedMs   atomic.Int64 // the pauses that were added to the timeouts of sessions
+	ExpiryPausedMs   atomic.Int64 // total time added to session timeouts for pauses
 	SlowReaders      atomic.Int64
 	MemoryWaits      atomic.Int64 // requests that had to wait for the request or the response budget
 	SlowRequests     atomic.Int64
@@ -74,7 +75,7 @@ type Counts struct {
 	Events           atomic.Int64
 	Reaped           atomic.Int64
 	HighSequences    atomic.Int64 // sequential creates whose counter was near or past overflow
-	DigestMismatches atomic.Int64 // transactions whose digest was not the tree's
+	DigestMismatches atomic.Int64 // transactions whose digest differed from the tree's
 }
 
 // now is the pipeline's monotonic clock.
@@ -89,8 +90,24 @@ func (s *shared) wallMs() int64 {
 	return now.UnixMilli()
 }
 
-// Client is one connection: its identities, its unanswered requests and its replies.
-// One goroutine at a time, its reader, serves its frames.
+// Client is the state of one client connection. One goroutine at a time, called its reader, serves its frames.
+//
+// # Ending a connection
+//
+// Three flags stop three kinds of work. reader.gone stops reading requests, revoked stops submitting writes, and
+// detached stops building responses. Every method below also closes the link once the queued responses are written.
+//
+//	method             sets            queued requests       caller     use it when
+//	Disconnect         nothing         still run             any        an operator closes the connection
+//	Reader.disconnect  gone            still run             reader     the current request is rejected
+//	revoke             revoked         still run             any        the session has ended or moved
+//	evict              revoked         still run             any        a connection limit rejects the client
+//	abort              revoked         run, get no response  any        a request will get no response
+//	drop               revoked         are removed           holds mu   as abort, and none may be sent again
+//	refuse             gone, detached  (none yet)            see there  a waiting handshake fails
+//
+// Here mu is Pipeline.mu. However a connection ends, package conn finally calls Pipeline.Detach, which sets detached
+// and discards the unwritten responses.
 type Client struct {
 	Peer   string // address for logs and cons
 	PeerIP string
@@ -98,26 +115,26 @@ type Client struct {
 
 	srv     *shared
 	link    Link
-	number  uint32 // in the order of connecting; selects a slot of the tree's lock
+	number  uint32 // counts connections; also selects a shard of the tree's lock
 	watches watch.Set
-	ids     atomic.Pointer[[]acl.ID] // the slice is replaced, never changed
+	ids     atomic.Pointer[[]acl.ID] // the slice is replaced, never modified
 	out     reply.Queue
 
-	// The handshake sets these before it closes ready.
+	// The handshake sets these before it closes ready. They are immutable afterwards.
 	connectRequest proto.ConnectRequest
 	timeoutMs      int32
-	readOnly       bool // a server without a quorum accepted it
+	readOnly       bool // the server was in read-only mode
 	session        *session.Session
-	acceptedAt     time.Duration // when the handshake was answered
+	acceptedAt     time.Duration // when the handshake response was queued
 	ready          chan struct{}
 
-	// A connection ends in up to three steps: readerState.gone, and these two.
-	revoked  atomic.Bool // its session has ended or moved, so no more writes are taken
-	detached atomic.Bool // it is closed, so no more replies are built
+	// See "Ending a connection" above.
+	revoked  atomic.Bool // its writes are no longer submitted
+	detached atomic.Bool // responses are no longer built; the socket may still be open
 
-	usesKeeperOps atomic.Bool // it was told of Keeper's operations, or has sent one
+	usesKeeperOps atomic.Bool // it has discovered or used Keeper's operations
 
-	// Each of these has one owner or lock, which its type names.
+	// Each of these types documents its own lock or goroutine.
 	reader    readerState
 	admission clientAdmission
 	queue     requestQueue
@@ -130,18 +147,18 @@ type Client struct {
 // readerState is the part of a Client that its reader owns.
 type readerState struct {
 	gone        bool // no more frames are served
-	wroteLarge  bool // its last write was above WritingMax
-	sentRequest bool // it has sent a request
-	keeperForm  bool // its multiReads have Keeper's form
+	wroteLarge  bool // its last write was larger than WritingMax
+	sentRequest bool // it has sent a request other than a ping
+	keeperForm  bool // it is ClickHouse: its multiReads use Keeper's encoding
 	keepalive   keepaliveState
 	login       login
 }
 
 // applierState is the part of a Client that the applier owns.
 type applierState struct {
-	dirty  bool       // it has to be flushed
-	wrote  proto.Zxid // its last transaction
-	logged audit.Mark // in the client log
+	dirty  bool       // it is in notifier.dirty
+	wrote  proto.Zxid // zxid of its last write
+	logged audit.Mark // its last entry in the client log
 }
 
 // login is the state of a connection's authentication.
@@ -149,19 +166,19 @@ type login struct {
 	exchange sasl.Server // while SASL runs
 	ended    bool        // SASL has succeeded or failed
 	failed   bool        // a failure in any scheme has been counted
-	delayed  bool        // it has waited because of failures from its address
+	delayed  bool        // it has already waited for authDelay
 }
 
 // Watches returns the client's watches.
 func (c *Client) Watches() *watch.Set { return &c.watches }
 
-// Out returns the queue of the client's replies and events.
+// Out returns the client's reply queue, which holds responses and watch events.
 func (c *Client) Out() *reply.Queue { return &c.out }
 
-// Ready returns a channel that is closed when the handshake has been answered or refused.
+// Ready returns a channel that is closed when the handshake has been accepted or refused.
 func (c *Client) Ready() <-chan struct{} { return c.ready }
 
-// Session returns the client's session, or nil before the handshake is answered.
+// Session returns the client's session, or nil until the handshake is accepted.
 func (c *Client) Session() *session.Session {
 	select {
 	case <-c.ready:
@@ -174,7 +191,7 @@ func (c *Client) Session() *session.Session {
 // TimeoutMs returns the session timeout that was negotiated on this connection.
 func (c *Client) TimeoutMs() int32 { return c.timeoutMs }
 
-// OldHandshake reports whether the handshake lacked the field readOnly. The client must have a session.
+// OldHandshake reports whether the handshake lacked the readOnly field. The client must have a session.
 func (c *Client) OldHandshake() bool { return c.connectRequest.OldClient }
 
 // IDs returns the client's identities.
@@ -186,14 +203,14 @@ func (c *Client) Certified(cert *x509.Certificate) {
 	c.ids.Store(&ids)
 }
 
-// Waiting returns the number of requests that wait for their reply.
+// Waiting returns the length of the client's request queue.
 func (c *Client) Waiting() int { return int(c.queue.length.Load()) }
 
 // Gone reports whether the reader must stop serving the client.
 func (c *Client) Gone() bool { return c.reader.gone }
 
-// RecordProgress records that the client has read a part of a long reply. That keeps its session
-// alive, since its pings may not be read meanwhile.
+// RecordProgress records that the client has read part of a long response. This renews its session, since its pings may
+// not be read meanwhile.
 func (c *Client) RecordProgress() {
 	c.out.Progress()
 	if c.Session() != nil && !c.revoked.Load() {
@@ -201,8 +218,8 @@ func (c *Client) RecordProgress() {
 	}
 }
 
-// touch keeps the session alive. It never shortens the deadline: a request may have been
-// received before a long wait, during which the session was touched.
+// touch renews the session as of time at. It never moves the deadline back: a request may have arrived before a long
+// wait, during which the session was renewed.
 func (c *Client) touch(at time.Duration) {
 	c.session.Prolong(at.Milliseconds(), c.timeoutMs)
 	if !c.lease.touched.Load() {
@@ -210,14 +227,14 @@ func (c *Client) touch(at time.Duration) {
 	}
 }
 
-// revoke disconnects a client whose session has ended or has another connection now.
+// revoke disconnects a client whose session has ended or moved to another connection.
 func (c *Client) revoke() {
 	c.revoked.Store(true)
 	c.link.Hangup("")
 }
 
-// abort disconnects a client and leaves a request of it unanswered. No later reply may
-// reach it then.
+// abort disconnects a client that will get no response to one of its requests. It closes the reply queue, because the
+// response to any later request would be out of order.
 func (c *Client) abort(why string) {
 	c.revoked.Store(true)
 	c.out.Close()

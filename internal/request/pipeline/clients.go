@@ -11,11 +11,11 @@ import (
 	"paddock/internal/request/reply"
 )
 
-// clientTable has the clients past their handshake, and the sums of those that have gone.
+// clientTable holds the clients that have completed their handshake, and the statistics of closed connections.
 type clientTable struct {
-	mu      sync.Mutex // taken last, so the answer to a leader's ping never waits for a request
+	mu      sync.Mutex // a leaf lock, so that responding to the leader's ping never waits for a request
 	set     map[*Client]struct{}
-	retired ConnStats // sums over the connections that are closed
+	retired ConnStats // totals of the closed connections
 
 	retiredOps [len(OpCounters)]int64
 }
@@ -26,7 +26,8 @@ func (t *clientTable) add(c *Client) {
 	t.set[c] = struct{}{}
 }
 
-// retire removes a client and keeps its sums. Package admin counts the words.
+// retire removes a client and adds its statistics to the totals. It skips four-letter words, which package admin
+// counts.
 func (t *clientTable) retire(c *Client) {
 	last := c.out.StatsOf(reply.Server)
 	t.mu.Lock()

@@ -4,27 +4,28 @@ package pipeline
 
 import "paddock/proto"
 
-// This file has what an operator may do to a running pipeline.
+// This file has the operator's commands for a running pipeline.
 
-// SetLimits takes from opt the Limits, the Rules, the bounds of session timeouts, the ConnectionBucket, SlowRequest and
-// EnforceQuota. A connected client keeps its timeout. Calls must not overlap.
+// SetLimits applies these fields of opt: Limits, Rules, the session timeout bounds, ConnectionBucket, SlowRequest and
+// EnforceQuota. Connected clients keep their timeouts. Calls must not overlap.
 func (p *Pipeline) SetLimits(opt Options) { p.admission.set(&opt) }
 
-// End asks for the end of a session, as its client could. The request may be lost with a leader,
-// so the caller repeats it until the session is gone.
+// End requests that a session be closed. The request can be lost in a leader change, so the caller repeats it until the
+// session is gone.
 func (p *Pipeline) End(id int64) {
 	s := p.sessions.Get(id)
 	if s == nil {
 		return
 	}
-	if s.End() { // a local one
+	if s.End() { // succeeds only for a local session
 		p.endSession(s)
 		return
 	}
 	if l, ok := p.role().(*leader); ok && s.SetClosing() {
 		l.proposeOwn(proto.OpCloseSession, id, "")
 	}
-	// A leader takes a closeSession from any learner. Its cxid is that of an expiry, so it answers no request.
+	// The leader accepts a closeSession from any learner. With cxid 0, as for an expiry, it matches no client's
+	// request.
 	p.asLearner(func(l *learner) { l.up.Forward(id, 0, proto.OpCloseSession, nil, nil) })
 	p.role().flush()
 }

@@ -14,35 +14,34 @@ import (
 	"paddock/proto"
 )
 
-// DigestChecker compares the tree with the digests that the leader has predicted
+// DigestChecker compares the tree's digest with the one that the leader put into each transaction
 // (docs/protocol/storage.md#tree-digest). Any goroutine may call its exported methods.
 //
-// A learner whose tree is not the leader's serves no clients (docs/internals/consensus.md#digest-mismatches).
-// The last comparison counts. While a learner catches up, a fuzzy tree differs for a time, but it is
-// exact when the role begins.
+// A learner refuses clients while its latest comparison is a mismatch (docs/internals/consensus.md#digest-mismatches).
+// A tree loaded from a fuzzy snapshot differs while it catches up, but is exact by the time the role begins.
 type DigestChecker struct {
 	enabled    bool // Options.Digest
 	logger     *slog.Logger
 	mismatches *atomic.Int64
 
-	guard, leads atomic.Bool
-	mismatch     atomic.Bool // at the last comparison, whether excused or not
-	expected     atomic.Pointer[Digest]
+	guard, leads atomic.Bool            // see Guard; whether this server leads
+	mismatch     atomic.Bool            // the last comparison failed, even if that was tolerated
+	expected     atomic.Pointer[Digest] // see Expect
 
 	// The applier owns these.
-	last           Digest     // of the tree
-	unchangedSince proto.Zxid // the tree has been the same since then: later transactions are failed requests
-	comparedAt     proto.Zxid // of the last comparison
-	checkedAtStart bool       // the tree was compared with the leader's when the role began
-	tolerated      int        // transactions that may still differ without a report, because the tree was fuzzy
-	logged         bool       // the difference is in the log
+	last           Digest     // the tree's current zxid and digest
+	unchangedSince proto.Zxid // last transaction that was not an error transaction
+	comparedAt     proto.Zxid // zxid of the last comparison
+	checkedAtStart bool       // beginRole could compare the tree, or this server leads
+	tolerated      int        // mismatches still to be ignored because the snapshot was fuzzy
+	logged         bool       // the current mismatch has been logged
 
 	mu                sync.Mutex
-	published         Digest // last, for other goroutines
-	exact             bool   // the tree has no part of a later transaction
-	recorded          []Digest
-	publishedAt       proto.Zxid // at, for other goroutines
-	publishedMismatch bool       // wrong, as it was at publishedAt
+	published         Digest     // copy of last
+	exact             bool       // the tree contains no part of a later transaction
+	recorded          []Digest   // see Recorded
+	publishedAt       proto.Zxid // copy of comparedAt
+	publishedMismatch bool       // copy of mismatch, as of publishedAt
 }
 
 // Digest is the tree's digest after a transaction.
@@ -51,25 +50,25 @@ type Digest struct {
 	Tree uint64
 }
 
-// DigestResult is how the tree compares with that of the leader of Epoch.
+// DigestResult says whether the tree matches that of the leader of Epoch.
 type DigestResult struct {
 	Epoch   int64
-	Zxid    proto.Zxid // of the last comparison; -1 if nothing of this leader has been compared, and Differs is older
+	Zxid    proto.Zxid // last verified; -1 if nothing was compared under this leader, so Differs is from earlier
 	Differs bool
 }
 
-// Changed reports whether m has news since was, apart from the tree's progress.
+// Changed reports whether m differs from was in more than the progress of Zxid.
 func (m DigestResult) Changed(was DigestResult) bool {
 	return m.Differs != was.Differs || m.Zxid < 0 != (was.Zxid < 0)
 }
 
 const (
-	// Apache's server records at the same zxids, so an operator can compare all members.
+	// Apache ZooKeeper records digests at the same zxids, so an operator can compare all members.
 	digestEvery, digestsKept = 128, 1024
 
 	toleratedWhenFuzzy = 1 << 17 // transactions
 
-	// digestPrefix begins the data of a paddock's UPTODATE (docs/protocol/quorum.md#packet-types).
+	// digestPrefix marks the digest in the data of an UPTODATE packet (docs/protocol/quorum.md#packet-types).
 	digestPrefix = "digest"
 
 	whyDigestMismatch = "the server has a digest mismatch with the leader"
@@ -81,19 +80,19 @@ func (dc *DigestChecker) init(opt *Options, mismatches *atomic.Int64) {
 	dc.mismatches = mismatches
 }
 
-// Guard sets whether a difference shuts the clients out.
+// Guard sets whether a mismatch makes the server refuse clients.
 func (dc *DigestChecker) Guard(on bool) { dc.guard.Store(on) }
 
-// Distrust makes the tree count as different until a comparison succeeds. Call it before
-// Pipeline.StartEnsemble.
+// Distrust assumes a mismatch until a comparison succeeds. Call it before Pipeline.StartEnsemble.
 func (dc *DigestChecker) Distrust() { dc.mismatch.Store(true) }
 
-// RefusesClients reports whether clients are refused because the tree differs.
+// RefusesClients reports whether the server refuses clients because of a mismatch. A leader never does.
 func (dc *DigestChecker) RefusesClients() bool {
 	return dc.mismatch.Load() && dc.guard.Load() && !dc.leads.Load()
 }
 
-// EncodedDigest returns the tree's zxid and digest, for a learner's Expect, or nil. It waits for no request.
+// EncodedDigest returns the tree's zxid and digest for a leader to send in UPTODATE. It returns nil if digests are off
+// or the tree is fuzzy. It never waits for a request.
 func (dc *DigestChecker) EncodedDigest() []byte {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
@@ -104,8 +103,8 @@ func (dc *DigestChecker) EncodedDigest() []byte {
 	return binary.BigEndian.AppendUint64(encoded, dc.published.Tree)
 }
 
-// Expect takes the data of an UPTODATE. Pipeline.Learn compares the tree with it, unless the tree has changed since.
-// In that case there are transactions to compare with.
+// Expect stores the leader's EncodedDigest from UPTODATE, for beginRole to compare. If the tree changes before then,
+// the digests of those transactions are compared instead.
 func (dc *DigestChecker) Expect(encoded []byte) {
 	var d *Digest
 	if b, ok := bytes.CutPrefix(encoded, []byte(digestPrefix)); ok && len(b) >= 16 {
@@ -114,7 +113,7 @@ func (dc *DigestChecker) Expect(encoded []byte) {
 	dc.expected.Store(d)
 }
 
-// Recorded returns the latest digests for the word hash, oldest first.
+// Recorded returns the recent digests for the four-letter word hash, oldest first.
 func (dc *DigestChecker) Recorded() []Digest {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
@@ -128,7 +127,7 @@ func (dc *DigestChecker) Last() (at proto.Zxid, differs bool) {
 	return dc.publishedAt, dc.publishedMismatch
 }
 
-// reset is called for a new tree. shows is the last zxid of which the tree has a part.
+// reset starts over with a newly loaded tree, which may contain parts of transactions up to fuzzyUpTo.
 func (dc *DigestChecker) reset(tree Digest, fuzzyUpTo proto.Zxid, fuzzy bool) {
 	dc.last = tree
 	dc.unchangedSince = tree.Zxid
@@ -144,7 +143,7 @@ func (dc *DigestChecker) reset(tree Digest, fuzzyUpTo proto.Zxid, fuzzy bool) {
 	dc.recorded = nil
 }
 
-// publish shows the tree's digest to other goroutines. shows is as for reset.
+// publish copies the applier's state for other goroutines. fuzzyUpTo is as for reset.
 func (dc *DigestChecker) publish(fuzzyUpTo proto.Zxid) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
@@ -154,7 +153,7 @@ func (dc *DigestChecker) publish(fuzzyUpTo proto.Zxid) {
 	dc.publishedMismatch = dc.mismatch.Load()
 }
 
-// applied takes the tree's digest after t.
+// applied compares got, the tree's digest after t, with the digest in t.
 func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	hasDigest := t.Digest.Version == proto.DigestVersion
 	if hasDigest {
@@ -165,8 +164,8 @@ func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	}
 	dc.last.Zxid = t.Zxid
 	if t.Type == proto.OpError {
-		// A failed request has no digest, so the followers compare nothing. If the leader's next proof
-		// had a newer digest than they have seen, they would seem to confirm a tree that went wrong since.
+		// Keep the previous digest. An error transaction carries none, so followers compare nothing here. If a leader's
+		// tree were corrupted now and it published the new digest, they would appear to have confirmed it.
 		return
 	}
 	dc.last.Tree = got
@@ -180,7 +179,7 @@ func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	}
 }
 
-// report counts a difference. It logs it once, until the digests agree again.
+// report counts a mismatch, and logs the first one since the digests last agreed.
 func (dc *DigestChecker) report(got uint64, t *proto.Txn) {
 	switch {
 	case got == t.Digest.Tree:
@@ -211,14 +210,14 @@ func (dc *DigestChecker) record(d Digest) {
 	}
 }
 
-// beginRole compares the tree at the start of a role. shows is as for reset.
+// beginRole compares the tree with the digest from Expect, if both describe the same state. fuzzyUpTo is as for reset.
 func (dc *DigestChecker) beginRole(next role, fuzzyUpTo proto.Zxid) {
 	_, leads := next.(*leader)
 	_, learns := next.(*learner)
 	dc.leads.Store(leads)
 	want := dc.expected.Load()
-	// The leader may not have applied the latest failed requests yet. They bring no digest, so without the
-	// proof a wrong tree would serve until the next write.
+	// The leader's zxid may lag behind by some error transactions, which change nothing. Accept that, or a corrupt tree
+	// would serve clients until the next write.
 	sameTree := want != nil && dc.unchangedSince <= want.Zxid && want.Zxid <= dc.last.Zxid && fuzzyUpTo <= want.Zxid
 	dc.checkedAtStart = leads || (learns && sameTree)
 	if !dc.checkedAtStart {
@@ -233,10 +232,10 @@ func (dc *DigestChecker) beginRole(next role, fuzzyUpTo proto.Zxid) {
 	}
 }
 
-// result returns the result of the last comparison, under the leader of epoch.
+// result returns the outcome of the last comparison under the leader of epoch.
 func (dc *DigestChecker) result(epoch proto.Zxid) DigestResult {
-	// A failed request has no digest and changes no znode, so a comparison holds up to the tree's zxid.
-	// With an earlier zxid, this server could never confirm the leader to a learner that was compared there.
+	// Report the tree's zxid, not comparedAt: only error transactions lie between them. With the earlier zxid, this
+	// server could never confirm the leader's digest to a learner that compared at the later one.
 	got := DigestResult{int64(epoch.Epoch()), dc.last.Zxid, dc.mismatch.Load()}
 	if !dc.checkedAtStart && dc.comparedAt < epoch {
 		got.Zxid = -1

@@ -12,16 +12,16 @@ import (
 	"slices"
 )
 
-// An txnApplier connects a write with the transaction that it becomes if it does not fail.
+// A txnApplier applies the transaction of one kind of write, and encodes the response.
 type txnApplier interface {
-	// matches reports whether the leader can have made t from s.
+	// matches reports whether the leader could have turned the write s into t.
 	matches(s *prepare.Step, t *proto.Txn) bool
-	// execute changes the tree by t, and appends the record of the reply to out. asked is the
-	// write that t was made from. prepared is the same, or an empty one if another server made t.
+	// execute applies t to the tree and appends the response body to out. asked is the write that produced t. prepared
+	// has the preparer's cached lookups: it is asked if this server prepared t, and otherwise empty.
 	execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
 }
 
-// execute applies t, and returns the reply to the request r, which may be nil.
+// execute applies t to the tree, and appends the body of the response to r to out. r may be nil.
 func execute(w tree.Writer, t *proto.Txn, r *queuedRequest, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
 	defer w.Done(t.Zxid)
 	if e, ok := t.Body.(*proto.ErrorTxn); ok {
@@ -34,9 +34,8 @@ func execute(w tree.Writer, t *proto.Txn, r *queuedRequest, prepared *prepare.St
 	return r.operation.apply.execute(w, t, &r.write.Step, prepared, out)
 }
 
-// A singleApplier is the outcome of a write that becomes a transaction of its own type. It appends the
-// reply to a transaction with that body, which has created or changed the znode n. n is 0 after
-// a delete, or if the tree differs from the leader's.
+// A singleApplier handles a write that becomes one transaction of the same type. The function appends the response
+// body. n is the created or changed znode: 0 after a delete, or if the tree differs from the leader's.
 type singleApplier func(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
 
 func (singleApplier) matches(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
@@ -57,7 +56,7 @@ func appendCreated(out []byte, v tree.View, body jute.Record, n tree.Ref) []byte
 	}
 	made, _ := change.Of(body, 0)
 	st := v.Stat(n)
-	st.DataLength = int32(len(made.Data)) // a quota's stats znode has other data by now
+	st.DataLength = int32(len(made.Data)) // the data of a quota's stats znode has already been rewritten
 	return reply.AppendStat(reply.AppendString(out, made.Path), st)
 }
 
@@ -75,7 +74,7 @@ func appendNode(out []byte, v tree.View, _ jute.Record, n tree.Ref) []byte {
 	return reply.AppendStat(reply.AppendBuffer(out, v.Data(n)), v.Stat(n))
 }
 
-// multiApplier is the outcome of a multi: the result of each step.
+// multiApplier handles a multi, whose response has one result for each step.
 type multiApplier struct{}
 
 func (multiApplier) matches(s *prepare.Step, t *proto.Txn) bool {
@@ -97,7 +96,7 @@ func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepar
 	}
 	rest, start := body.Ops, len(out)
 	for i := range asked.Steps {
-		if i == prepare.WarmSteps { // the other results tend to be as long, and append would copy them often
+		if i == prepare.WarmSteps { // grow once, assuming that the remaining results have a similar size
 			out = slices.Grow(out, (len(out)-start)/i*(len(asked.Steps)-i+1))
 		}
 		var found tree.Found
@@ -121,8 +120,8 @@ func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepar
 	return reply.AppendMultiHeader(out, proto.MultiEnd), proto.OK
 }
 
-// appendFailedMulti appends the error of each step. The reply itself has no error, but a
-// multi that failed with ErrSessionMoved gets no reply, so that code is returned.
+// appendFailedMulti appends the error of each step. The code for the response header is OK, except that ErrSessionMoved
+// is returned so that the caller disconnects the client.
 func appendFailedMulti(out []byte, body *proto.MultiTxn) (_ []byte, code proto.Code) {
 	why := proto.OK
 	for _, op := range body.Ops {

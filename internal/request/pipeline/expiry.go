@@ -9,13 +9,13 @@ import (
 	"paddock/proto"
 )
 
-// expiry is the timer that has the role expire sessions. Its goroutine owns the fields.
+// expiry is the periodic task that has the current role expire sessions. Its goroutine owns the fields.
 type expiry struct {
 	p      *Pipeline
 	period time.Duration
 	ran    time.Duration // when it last ran
-	paused time.Duration // the last Lease.Paused
-	dueMs  int64         // no session expires earlier
+	paused time.Duration // LeaderContact.Paused at the last run
+	dueMs  int64         // no session expires before this time
 }
 
 func (p *Pipeline) startExpiry() (stop func()) {
@@ -29,8 +29,8 @@ func (p *Pipeline) startExpiry() (stop func()) {
 
 func (e *expiry) run() {
 	p := e.p
-	// A server that does not lead discards the counted pauses, since becoming the leader starts all
-	// timeouts again. So the contact is read before the role, or a new leader could discard a pause.
+	// Read the contact before the role. A non-leader discards pauses, because a new leader restarts all timeouts. In
+	// the other order, a server that has just become the leader could discard a pause that it must count.
 	contact := p.leases.last()
 	role, now := p.role(), p.now()
 	stopped, counted := e.ownPause(now), contact.Paused-e.paused
@@ -41,16 +41,15 @@ func (e *expiry) run() {
 		e.expire(role, now)
 		return
 	}
-	// The counted pauses include those of the leader's own process. Sessions expire as of Heard, and
-	// not as of now, since later touches may not have arrived.
+	// contact.Paused already includes stalls of this process. Expire as of Heard, not now, because the learners' later
+	// session reports may not have arrived.
 	e.addPause(now, counted, contact.Respite)
 	if contact.Leads != 0 && contact.Heard >= contact.NoExpiryBefore {
 		e.expire(role, contact.Heard-contact.Unsettled)
 	}
 }
 
-// ownPause returns for how long the process was stopped since the last run, or 0 if the run is not
-// a tick late.
+// ownPause returns how long this process was stalled since the last run, or 0 if at most a tick has passed.
 func (e *expiry) ownPause(now time.Duration) time.Duration {
 	gap := now - e.ran
 	e.ran = now
@@ -64,13 +63,12 @@ func (e *expiry) ownPause(now time.Duration) time.Duration {
 	return max(0, late)
 }
 
-// addPause adds a pause to the timeouts of the sessions. The respite gives their clients the time to
-// be heard again.
+// addPause extends all session timeouts by length. grace is extra time for clients to reconnect.
 func (e *expiry) addPause(now, length, grace time.Duration) {
 	if length <= 0 {
 		return
 	}
-	lengthMs := length.Milliseconds() + 1 // rounded up, since a lease may rest on every part of it
+	lengthMs := length.Milliseconds() + 1 // round up, because a lease may depend on the whole pause
 	e.p.counts.ExpiryPausedMs.Add(lengthMs)
 	e.p.sessions.Pause(now.Milliseconds(), lengthMs, grace.Milliseconds())
 }
@@ -84,18 +82,18 @@ func (e *expiry) expire(role role, at time.Duration) {
 	e.dueMs = e.p.sessions.Next(atMs)
 }
 
-// HeldSessions returns the number of sessions that this server would have expired by now, but for
-// a pause. Only a leader or a single server has any.
+// HeldSessions returns the number of overdue sessions that have not expired because of a pause. It is 0 except on a
+// leader or a standalone server.
 func (p *Pipeline) HeldSessions() int {
 	if _, leads := p.role().(*leader); !leads {
 		return 0
 	}
-	usualDelay := p.opt.Tick / 2 // of the timer, and of a quorum's answer
+	usualDelay := p.opt.Tick / 2 // allows for the timer and for a quorum's ping response
 	return p.sessions.Overdue((p.now() - usualDelay).Milliseconds())
 }
 
-// startReaper has a leader remove empty containers and expired TTL znodes. It sweeps the
-// tree every ContainerPeriod, and removes at most ContainerMax znodes a minute.
+// startReaper starts the task with which a leader removes empty containers and expired TTL znodes. It scans the tree
+// every ContainerPeriod, and removes at most ContainerMax znodes a minute.
 func (p *Pipeline) startReaper() (stop func()) {
 	var (
 		paths []string
@@ -128,6 +126,7 @@ func (p *Pipeline) sweep(now int64) (paths []string) {
 	return paths
 }
 
+// reap proposes the removal of a znode that sweep has found.
 func (l *leader) reap(path string) {
 	v := l.p.tree.View(0)
 	exists := v.Find(path) != 0

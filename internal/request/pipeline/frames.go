@@ -14,7 +14,7 @@ import (
 // headerLen is the size of a RequestHeader.
 const headerLen = 8
 
-// cutFrame returns the first of a sequence of whole frames, without its length.
+// cutFrame splits off the first of a sequence of complete frames, and strips its length prefix.
 func cutFrame(frames []byte) (frame, rest []byte) {
 	end := 4 + binary.BigEndian.Uint32(frames)
 	return frames[4:end], frames[end:]
@@ -22,7 +22,7 @@ func cutFrame(frames []byte) (frame, rest []byte) {
 
 func opOf(frame []byte) proto.OpCode { return proto.OpCode(binary.BigEndian.Uint32(frame[4:])) }
 
-// firstPath returns the path at the beginning of a request's record, or nil.
+// firstPath returns the path at the start of a request body, or nil.
 func firstPath(body []byte) []byte {
 	if len(body) < 4 {
 		return nil
@@ -33,7 +33,7 @@ func firstPath(body []byte) []byte {
 	return nil
 }
 
-// appendPaths appends the paths that a call names. They point into its body.
+// appendPaths appends the paths that req refers to. The strings alias its body.
 func (req *request) appendPaths(paths []string, limit int) []string {
 	switch path := firstPath(req.body); {
 	case req.keeperRead != nil:

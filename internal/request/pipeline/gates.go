@@ -11,34 +11,35 @@ import (
 	"paddock/proto"
 )
 
-// A request passes these gates, in this order. They are the only places where a Reader waits, and
-// TestReaderWaitsOnlyAtGates keeps it so. A gate that reports false has disconnected the client.
+// A gate is a check that can delay or reject a request. A request passes the gates below, in this order. They are the
+// only places where a Reader waits, and TestReaderWaitsOnlyAtGates checks that against this table. A gate that reports
+// false has disconnected the client.
 //
-//	gate               for                waits for, or checks
+//	gate               applies to           waits for, or checks
 //
 //	Before the request is decoded, in package conn and in Serve:
-//	ReserveFrame       a long frame       the memory for it, while that is tight (admission_memory.go)
-//	awaitReading       all                its client to read earlier replies
+//	ReserveFrame       a long frame         memory for the frame, if that is scarce (admission_memory.go)
+//	awaitReading       all                  the client to read earlier responses
 //
 //	In admit:
-//	checkSize          ClickHouse         that only a batch is longer than jute.maxbuffer
-//	authenticate       auth and sasl      the delay after failed logins, and the login; they end here
-//	checkIdentity      all                that the client has a required identity
-//	passRules          a rule's clients   a place, and the rates of the keys limit.NAME
-//	checkSession       all                that the session and its lease last; it renews the session
-//	passLimits         all                fewer requests in flight: Apache's throttles
+//	checkSize          ClickHouse           that only a multiRead exceeds jute.maxbuffer
+//	authenticate       auth and sasl        the delay after failed logins, then the login; these end here
+//	checkIdentity      all                  that the client has a required identity
+//	passRules          limited clients      the connection and rate limits of the limit.NAME settings
+//	checkSession       all                  that the session and its lease are valid; it renews the session
+//	passLimits         all                  fewer requests in flight (Apache ZooKeeper's throttles)
 //
 //	In dispatch, for a write or a sync:
-//	awaitTurnToWrite   a write            other clients' writes, after a large one of its own
-//	awaitQueueRoom     both               its client's earlier writes
+//	awaitTurnToWrite   a write              other clients' writes, if the client's last write was large
+//	awaitQueueRoom     both                 the client's earlier requests, if its queue is full
 //
 //	In dispatch, for a read:
-//	awaitQueuedReads   behind a write     that write, if too many reads are behind it
-//	reserveResponse       a large reply      the memory for it
-//	streamKeeperRead        Keeper's reads     its client to read the parts
+//	awaitQueuedReads   a queued read        the write ahead of it, if too many reads are queued
+//	reserveResponse    a large response     memory for the response
+//	streamKeeperRead   Keeper's reads       the client to read each part
 
-// wait calls block, and makes sure that nothing else waits meanwhile. It is the Reader's only
-// way to wait: any other could hold the tree's lock, or the connections of a round.
+// wait runs block, after releasing everything that others could be waiting for: the batched writes, the tree's read
+// lock and the worker's other connections. A Reader must not block in any other way.
 func (rd *Reader) wait(c *Client, block func()) {
 	rd.SubmitWrites()
 	rd.viewer.close()
@@ -51,15 +52,17 @@ func (rd *Reader) wait(c *Client, block func()) {
 	common.Add(-waiterCost)
 }
 
-// ReserveFrame is called for a frame of n bytes while InputIsTight, once FreeInput or more of it are kept, which are
-// start. For a frame above Options.MaxRequest it is always called, and at once. It waits for the memory, and reports
-// whether the client may send the frame. The next call of Serve must begin with that frame.
+// ReserveFrame waits for the memory for a frame of n bytes, and reports whether the client may send it. start holds the
+// frame's first bytes. The next call of Serve must begin with this frame.
+//
+// Package conn calls it at once for a frame above Options.MaxRequest. For other frames it does so only while
+// InputIsTight, after buffering FreeInput bytes. senderWaits is explained at frameClaim.
 func (rd *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func() bool) bool {
 	claim := c.claimFrame(start, n)
 	if claim == nil {
 		return false
 	}
-	if c.out.Crowded() { // or it would wait in Serve, with the memory
+	if c.out.Crowded() { // wait now, or Serve would wait while holding the memory
 		rd.awaitReading(c)
 	}
 	c.admission.input.frame.Store(claim)
@@ -72,10 +75,10 @@ func (rd *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func(
 	return rd.throttle(c, w)
 }
 
-// awaitReading waits until the client's reply queue is no longer crowded.
+// awaitReading waits until the client has read enough of its reply queue.
 func (rd *Reader) awaitReading(c *Client) { rd.wait(c, c.out.WaitRoom) }
 
-// admit reports whether a request is to be dispatched.
+// admit takes a request through the first gates, and reports whether to dispatch it.
 func (rd *Reader) admit(c *Client, req *request) bool {
 	authenticates := req.operation.kind == kindAuth || req.operation.kind == kindSASL
 	if rd.p.opt.Keeper && !authenticates {
@@ -135,11 +138,12 @@ func (rd *Reader) checkIdentity(c *Client, req *request) bool {
 	return false
 }
 
+// passRules applies the limit.NAME settings that match the client.
 func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
 	if req.op == proto.OpCloseSession || c.revoked.Load() {
 		return true
 	}
-	if m.Refusal.Refuses() { // only now, since an authentication may have shown the super user
+	if m.Refusal.Refuses() { // not checked earlier, because the client might authenticate as the super user
 		rd.SubmitWrites()
 		c.evict(m.Refusal)
 		rd.disconnect(c, "")
@@ -149,7 +153,7 @@ func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
 		rd.yield()
 	}
 	if req.operation == keeperMultiRead {
-		req.decodeMembers(rd.p.opt.MaxRecord) // for its paths; dispatch reports an error
+		req.decodeMembers(rd.p.opt.MaxRecord) // the limits need its paths; dispatch reports any error
 	}
 	req.ticket = req.newTicket(m, rd.p.opt.MaxRecord)
 	if req.ticket == nil {
@@ -160,14 +164,14 @@ func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
 		return false
 	}
 	if req.ticket.Waited() > 0 {
-		// The request counts as received only now. The wait is not the server's latency, and a
-		// check of the lease at the earlier time could answer for a session that has expired.
+		// Restart the request's clock. The wait is not server latency, and checking the lease at the earlier time could
+		// serve an expired session.
 		req.received = rd.p.now()
 	}
 	return true
 }
 
-// A waiter is a limiter.Ticket or a frameClaim.
+// A waiter is a limiter.Ticket, which waits for a rate limit, or a frameClaim, which waits for memory.
 type waiter interface {
 	Pass(now time.Duration) (wait time.Duration)
 	Wake()
@@ -175,7 +179,7 @@ type waiter interface {
 	Cancel()
 }
 
-// throttle waits until w passes. keepalive.go says what happens to the client meanwhile.
+// throttle waits until w passes, and keeps the client's connection alive meanwhile (keepalive.go).
 func (rd *Reader) throttle(c *Client, w waiter) bool {
 	p, ka := rd.p, &c.reader.keepalive
 	for {
@@ -204,6 +208,7 @@ func (rd *Reader) throttle(c *Client, w waiter) bool {
 	}
 }
 
+// checkSession renews the client's session, and disconnects the client if the session or its lease has ended.
 func (rd *Reader) checkSession(c *Client, req *request) bool {
 	if !c.admission.admitted.Load() { // a store costs more than a load
 		c.admission.admitted.Store(true)
@@ -225,7 +230,7 @@ func (rd *Reader) checkSession(c *Client, req *request) bool {
 	return true
 }
 
-// passLimits applies the Limits. It may set the request's refusal.
+// passLimits applies the Limits. It may set req.refusal.
 func (rd *Reader) passLimits(c *Client, req *request) bool {
 	p := rd.p
 	l := &p.admission.limits.Load().Limits
@@ -251,9 +256,10 @@ func (rd *Reader) passLimits(c *Client, req *request) bool {
 	return true
 }
 
+// passThrottle applies ThrottleMax.
 func (rd *Reader) passThrottle(c *Client, req *request, l *Limits) bool {
 	p := rd.p
-	rd.SubmitWrites() // so that the gathered writes count
+	rd.SubmitWrites() // so that the batched writes count as in flight
 	if !p.admission.outstanding.reached(l.ThrottleMax) {
 		return true
 	}
@@ -281,6 +287,7 @@ func (rd *Reader) awaitFewer(c *Client, limit int) {
 	})
 }
 
+// awaitTurnToWrite keeps a client that sends large writes from starving the others.
 func (rd *Reader) awaitTurnToWrite(c *Client, r *queuedRequest) {
 	limit := rd.p.admission.limits.Load().WritingMax
 	afterLarge := c.reader.wroteLarge
@@ -292,13 +299,12 @@ func (rd *Reader) awaitTurnToWrite(c *Client, r *queuedRequest) {
 	}
 }
 
-// longestGap bounds the time that letOthersPass leaves to other clients.
+// longestGap bounds the extra time that letOthersPass gives to other clients.
 const longestGap = 50 * time.Millisecond
 
-// letOthersPass is awaitQueueRoom for a write right behind a large one. It also waits until the writes in
-// flight are applied, since nothing can be while a large one is prepared. If other clients have written
-// lately, it then leaves them as much time as it has waited for its queue. Otherwise a client that
-// sends one write after the other would get only one for each large one.
+// letOthersPass is awaitQueueRoom for a write that follows a large one. Preparing a large write blocks the applier, so
+// it first lets the writes in flight complete. If other clients are writing, it then sleeps for as long as it waited
+// for its queue. Without that, a client with one write at a time would complete only one per large write.
 func (rd *Reader) letOthersPass(c *Client) {
 	p := rd.p
 	began := p.now()
@@ -323,12 +329,12 @@ func (rd *Reader) awaitQueueRoom(c *Client) {
 	}
 }
 
-// awaitQueuedReads waits until the client's queue has at most so many reads.
+// awaitQueuedReads waits until at most limit reads are in the client's queue.
 func (rd *Reader) awaitQueuedReads(c *Client, limit int) {
 	rd.wait(c, func() { c.waitWhile(func() bool { return int(c.queue.reads.Load()) > limit }) })
 }
 
-// reserveResponse reserves the memory that a reply needs.
+// reserveResponse waits for the memory that a response needs.
 func (rd *Reader) reserveResponse(c *Client, work *deferredWork) bool {
 	rd.viewer.close()
 	if rd.p.budget.TryReserve(work.needs) {
@@ -344,7 +350,7 @@ func (rd *Reader) reserveResponse(c *Client, work *deferredWork) bool {
 	return true
 }
 
-// streamKeeperRead sends the reply to one of Keeper's reads that has begun.
+// streamKeeperRead sends the response to one of Keeper's reads, after keeperRead.begin.
 func (rd *Reader) streamKeeperRead(c *Client, req *request) {
 	rd.wait(c, func() { req.keeperRead.stream(req) })
 }

@@ -29,20 +29,19 @@ func (p *Pipeline) NewClient(link Link, peer, peerIP string) *Client {
 	return c
 }
 
-// Connect handles a client's first frame, without its length. If ok is true, the caller
-// waits for Ready before it serves more frames. Otherwise it writes what is queued and
-// closes the connection; why is for the log.
+// Connect handles a client's first frame, without its length prefix. If ok is true, the caller waits for Ready before
+// it serves more frames. Otherwise it flushes the reply queue, closes the connection and logs why.
 func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	c.stats.received.Add(1)
 	if why := unsupportedHandshake(frame); why != "" {
-		c.sendExpired() // its protocol version lets ClickHouse name the setting too
+		c.sendExpired() // the protocol version in this response makes ClickHouse name the setting too
 		return false, why
 	}
 	if err := jute.Unmarshal(frame, &c.connectRequest); err != nil {
 		return false, "connect request cannot be read: " + err.Error()
 	}
 	p.measureHandshake(c, frame)
-	if why := p.checkConnectionRules(c); why != "" { // before the throttle, whose tokens other clients need
+	if why := p.checkConnectionRules(c); why != "" { // first, so that a refused client uses no token
 		return false, why
 	}
 	limits := p.admission.limits.Load()
@@ -53,7 +52,7 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	c.timeoutMs = limits.negotiate(c.connectRequest.TimeOut)
 	p.mu.Lock()
 	if c.timeoutMs < c.connectRequest.TimeOut && p.now() >= p.nextTimeoutWarning {
-		p.nextTimeoutWarning = p.now() + 10*time.Minute // such clients work, and keep connecting
+		p.nextTimeoutWarning = p.now() + 10*time.Minute // rate-limit the warning
 		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer, "requestedMs", c.connectRequest.TimeOut, "grantedMs", c.timeoutMs)
 	}
 	role := p.role()
@@ -63,8 +62,7 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	return ok, why
 }
 
-// Detach is called when a connection has closed. Its watches are removed, and its
-// session stays.
+// Detach cleans up after a connection has closed. It removes the client's watches, but its session stays.
 func (p *Pipeline) Detach(c *Client) {
 	c.detached.Store(true)
 	began := p.now()
@@ -86,10 +84,10 @@ func (p *Pipeline) Detach(c *Client) {
 	p.clients.retire(c)
 }
 
-// canServe makes the checks of a handshake that all serving roles share.
+// canServe runs the handshake checks that all serving roles share. p.mu is held.
 func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	if !c.link.Alive() {
-		return false, "" // its session may have another connection by now
+		return false, "" // the session may already have a newer connection
 	}
 	if p.digests.RefusesClients() {
 		return false, whyDigestMismatch
@@ -116,8 +114,8 @@ func (p *Pipeline) canServe(c *Client) (ok bool, why string) {
 	return false, why + ": it must try another server"
 }
 
-// handshake is connect for a leader or a learner. They differ in how they resume a
-// session; resume reports false if it has expired.
+// handshake implements role.connect for a leader or a learner, which differ only in how they resume a session. resume
+// reports false if the session has expired. p.mu is held.
 func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why string) {
 	if ok, why := p.canServe(c); !ok {
 		return false, why
@@ -125,8 +123,8 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 	p.counts.Connections.Add(1)
 	switch id := c.connectRequest.SessionID; {
 	case id != 0:
-		// The password comes first. With Apache's server the id alone is enough to close
-		// the session's connection.
+		// Check the password before resume closes the session's current connection. In Apache ZooKeeper, the session id
+		// alone is enough to close it.
 		if !session.Verify(id, c.connectRequest.Passwd) {
 			return false, c.refuseWrongPassword()
 		}
@@ -138,7 +136,7 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 		p.openLocal(c)
 	case p.closed.Load():
 		return false, ""
-	default: // the applier answers
+	default: // the applier responds once the createSession is committed
 		r := newSession(p.newSessionID(), c.timeoutMs, p.now())
 		r.client = c
 		p.admission.count(r)
@@ -148,7 +146,7 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 	return true, ""
 }
 
-// newSessionID skips the ids of an earlier run, which it meets if the clock was set back.
+// newSessionID returns an unused session id. Ids from an earlier run can recur if the clock was set back.
 func (p *Pipeline) newSessionID() int64 {
 	for {
 		if id := p.nextSession.Add(1) - 1; p.sessions.Get(id) == nil {
@@ -157,23 +155,26 @@ func (p *Pipeline) newSessionID() int64 {
 	}
 }
 
-// openLocal answers a handshake with a new local session.
+// openLocal accepts a handshake with a new local session.
 func (p *Pipeline) openLocal(c *Client) {
 	p.counts.SessionsOpened.Add(1)
 	p.accept(c, p.sessions.AddLocal(p.newSessionID(), c.timeoutMs, p.now().Milliseconds()), nil)
 }
 
-// accept attaches a client to its session and answers its handshake. created describes
-// the transaction that created the session for this client, if one did.
+// accept attaches a client to its session and queues the handshake response. created describes the createSession
+// transaction, and is nil for a resumed or local session.
+//
+// The applier calls accept without p.mu, so it can race with Detach and endSession. Each side publishes its change and
+// then checks for the other's, which is why the last two checks come last.
 func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
-	if p.digests.RefusesClients() { // since canServe
+	if p.digests.RefusesClients() { // a mismatch may have appeared since canServe
 		c.refuse(whyDigestMismatch)
 		return
 	}
 	old, _ := s.Owner().(*Client)
 	s.SetOwner(c)
 	s.Touch(p.now().Milliseconds(), c.timeoutMs)
-	if c.timeoutMs > s.Timeout() { // the first lease has the old timeout, and may end before the first ping
+	if c.timeoutMs > s.Timeout() { // the first lease uses the old, shorter timeout, so have it renewed early
 		c.lease.touched.Store(true)
 	}
 	if old != nil {
@@ -191,16 +192,16 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	c.sendConnectResponse(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
 	p.clients.add(c)
 	close(c.ready)
-	if c.detached.Load() { // Detach may have found no session
+	if c.detached.Load() { // Detach may have run before c.session was set
 		s.Release(c)
 		p.clients.retire(c)
 	}
-	if s.Ended() || p.sessions.Get(s.ID()) != s { // endSession may have found no client
+	if s.Ended() || p.sessions.Get(s.ID()) != s { // endSession may have run before SetOwner
 		c.revoke()
 	}
 }
 
-// sendExpired answers a handshake for a session that does not exist.
+// sendExpired queues the handshake response that means "session expired".
 func (c *Client) sendExpired() {
 	c.sendConnectResponse(&proto.ConnectResponse{Passwd: make([]byte, 16)}, nil)
 }
@@ -221,15 +222,16 @@ func (c *Client) sendConnectResponse(r *proto.ConnectResponse, h *reply.Header) 
 	c.out.AddFrames(frame, h)
 }
 
-// refuse ends a handshake for which Connect has returned true.
+// refuse fails a handshake for which Connect returned true. The caller must first have removed the handshake from the
+// list in which it waited, so that nobody else can accept or refuse it.
 func (c *Client) refuse(why string) {
-	c.reader.gone = true // the reader looks at it after ready is closed
+	c.reader.gone = true // safe, because the reader is blocked until ready is closed
 	c.detached.Store(true)
 	c.link.Hangup(why)
 	close(c.ready)
 }
 
-// refuseNewSessions refuses the handshakes that wait for a new session and match. p.mu is held.
+// refuseNewSessions refuses the handshakes whose createSession request satisfies match. p.mu is held.
 func (p *Pipeline) refuseNewSessions(why string, match func(*queuedRequest) bool) {
 	for _, r := range p.proposals.createSessions(true, func(r *queuedRequest) bool { return r.client != nil && match(r) }) {
 		r.client.refuse(why)

@@ -10,34 +10,34 @@ import (
 	"paddock/proto"
 )
 
-// A client is held while its request waits for a rule or for memory. Its pings are behind that request, so
-// the reader looks ahead and answers them. Only what has arrived from the client renews its session: a
-// request that is served now may have been sent long ago, by a host that has died since.
-// docs/internals/decisions/0023-limits-make-requests-wait.md has the reasons.
+// This file keeps a throttled client connected. A client is throttled while one of its requests waits for a rate limit
+// or for memory. Its pings are stuck behind that request, so the reader polls the socket, reads ahead and responds to
+// them. Only newly arrived input renews the session, because a request that is served now may have been sent long ago
+// by a host that has since died. See docs/internals/decisions/0023-limits-make-requests-wait.md.
 
-// keepaliveState is what the reader keeps of a client that has been held.
+// keepaliveState is the state of a client that is or was throttled. Its reader owns it.
 type keepaliveState struct {
-	backlogged bool // its requests may have waited unread, so they are no signs of life
-	closing    bool // a closeSession is among them
-	strict     bool // see notePing
+	backlogged bool // its requests may be old, so serving them does not renew the session
+	closing    bool // a closeSession is among the waiting requests
+	strict     bool // it rejects unsolicited ping responses; see notePing
 
-	sincePoll  time.Duration // for which it was held since the last look
-	flowing    bool          // the last look has found much
-	pingsAhead int           // pings that are answered, and that the reader has yet to reach
+	sincePoll  time.Duration // time spent throttled since the last poll
+	flowing    bool          // the last poll found input arriving quickly
+	pingsAhead int           // pings that already have a response, but that Serve has not reached
 
-	// See reassure.
-	quietFor time.Duration // for which no ping could be expected in sight
-	arrived  int64         // frames from the client, when that time began
-	sent     int64         // frames for the client, at the last look
+	// See sendKeepalive.
+	quietFor time.Duration // how long the client may have been waiting for a frame
+	arrived  int64         // frames received from the client when quietFor began
+	sent     int64         // frames sent to the client as of the last poll
 
-	// The frames up to the number lastSeen had arrived at seenAt.
+	// The first lastSeen frames of the connection had arrived by seenAt. See waitedBehind.
 	lastSeen int64
 	seenAt   time.Duration
 }
 
-// pollPeriod is how long a client waits for w between two looks at its input. A look takes several system calls, and
-// thousands of writers may be queued for memory, so those are checked only as often as their pings require. Other
-// waiters need polling, to find the rest of a frame, or a closeSession.
+// pollPeriod returns how often to poll a client's input while it waits for w. A poll takes several system calls, and
+// thousands of writers may be queued for memory, so those are polled only as often as their pings require. Other
+// clients are polled faster, to notice the rest of a frame or a closeSession.
 func (c *Client) pollPeriod(w waiter) time.Duration {
 	period := c.timeout() / 16
 	if claim, ok := w.(frameClaim); ok && claim.Queued() {
@@ -50,11 +50,12 @@ func (c *Client) pollPeriod(w waiter) time.Duration {
 	return period
 }
 
-// silenceResolution is how exact Link.Silence is: a tick of the kernel's clock.
+// silenceResolution is the precision of Link.Silence: one tick of the kernel's clock.
 const silenceResolution = 10 * time.Millisecond
 
-// touchIfHeard renews the session as of the last bytes or acknowledgement from the client. It renews
-// it once for each, since a learner's report has no time. It reports whether they have just arrived.
+// touchIfHeard renews the session as of the last data or TCP acknowledgement from the client, and reports whether that
+// arrived just now. Each arrival renews it only once, because a learner's report to the leader has no timestamp and
+// would extend the session every time.
 func (c *Client) touchIfHeard() (justNow bool) {
 	before := c.srv.now()
 	silence := c.link.Silence(c.timeout() / 8)
@@ -66,7 +67,8 @@ func (c *Client) touchIfHeard() (justNow bool) {
 	return silence <= silenceResolution
 }
 
-// tendThrottled is called whenever a held client's reader wakes. It reports false if it has disconnected the client.
+// tendThrottled runs whenever a throttled client's reader wakes up, and polls the input if that is due. It reports
+// false if it has disconnected the client.
 func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 	if rd.p.stopped.Load() || c.revoked.Load() || c.session.Closing() {
 		rd.disconnect(c, "")
@@ -85,13 +87,13 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 	ka.closing = seen.closes
 	ka.flowing = input.Flowing
 	left := input.Ended || c.out.Closed() || !c.link.Alive()
-	if left && !ka.closing { // kazoo does not wait for the answer to its close, and its locks must still go
+	if left && !ka.closing { // kazoo disconnects right after closeSession, which must still release its locks
 		rd.disconnect(c, "")
 		return false
 	}
 	c.touchIfHeard()
 	now := rd.p.now()
-	if c.leaseExpired(c.session, now) { // a reply would tell the client that it still has its locks
+	if c.leaseExpired(c.session, now) { // any response would tell the client that it still holds its locks
 		rd.disconnect(c, whyLeaseExpired)
 		return false
 	}
@@ -107,10 +109,10 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 	return true
 }
 
-// pingsPerPoll bounds the replies that a flood of pings queues at once.
+// pingsPerPoll bounds the responses that a flood of pings can queue at once.
 const pingsPerPoll = 64
 
-// respondToPingsAhead answers those of the pings in sight that have no reply yet.
+// respondToPingsAhead responds to the new ones among the inSight pings that the poll has found.
 func (c *Client) respondToPingsAhead(inSight int, now time.Duration) {
 	ka := &c.reader.keepalive
 	for range min(inSight-ka.pingsAhead, pingsPerPoll) {
@@ -121,20 +123,20 @@ func (c *Client) respondToPingsAhead(inSight int, now time.Duration) {
 	}
 }
 
-// No library passes these frames on to its application.
+// The two keepalive frames. No client library passes them on to the application.
 var (
-	// unsolicitedPing is for kazoo, which accepts no other frame in place of the reply. Libraries that are not strict
-	// cannot tell it from a late reply. It has the zxid -1, so that package zk takes it for no proof of its session.
+	// unsolicitedPing is a ping response without a ping. kazoo accepts no other frame, and most libraries take it for a
+	// late response. Its zxid is -1, so that package zk does not treat it as proof of a live session.
 	unsolicitedPing = reply.AppendHeader(nil, &reply.Header{Xid: proto.XidPing, Zxid: -1})
 
-	// unwatchedEvent is for a strict client, which is content with any frame. No such znode exists, and recursive
-	// watches get no events of this type.
+	// unwatchedEvent is for a strict client, which accepts any valid frame as a sign of life. The znode does not exist,
+	// and recursive watches get no events of this type.
 	unwatchedEvent = reply.AppendEvent(nil, proto.EventChildrenChanged, -1, "/zookeeper/held")
 )
 
-// sendKeepalive keeps a client from giving the server up when there is no ping to answer. Unless its whole input is in
-// sight, a ping may be hidden. And a client that keeps sending does not ping, though it wants a frame now and then.
-// arrived is the number of its frames so far.
+// sendKeepalive keeps a client from timing out when there is no ping to respond to. That happens in two ways: the ping
+// is beyond what could be read ahead (whole is false), or the client is busy sending and so does not ping, yet expects
+// a frame now and then. arrived is the number of frames received so far.
 func (c *Client) sendKeepalive(whole bool, arrived int64) {
 	ka := &c.reader.keepalive
 	gotFrame := c.out.Stats().Sent != ka.sent
@@ -143,7 +145,7 @@ func (c *Client) sendKeepalive(whole bool, arrived int64) {
 	case whole && (gotFrame || arrived == ka.arrived):
 		ka.quietFor = ka.sincePoll
 		ka.arrived = arrived
-	case ka.quietFor >= c.timeout()/8: // kazoo wants a reply within a third of its timeout, less 0.4 s
+	case ka.quietFor >= c.timeout()/8: // kazoo's read timeout is a third of its session timeout, less 0.4 s
 		frame := unsolicitedPing
 		if ka.strict {
 			frame = unwatchedEvent
@@ -155,10 +157,10 @@ func (c *Client) sendKeepalive(whole bool, arrived int64) {
 	ka.sent = c.out.Stats().Sent
 }
 
-// notePing is called for each ping that the reader reaches. It reports whether the ping has its reply.
+// notePing is called for each ping that Serve reaches, and reports whether a poll has already responded to it.
 //
-// The Rust crate zookeeper-client is strict: it closes its connection at a reply without a ping. It is known by
-// a ping right after the handshake, for which other libraries wait until they have been idle.
+// It also detects a strict client. The Rust crate zookeeper-client closes its connection on an unsolicited ping
+// response. It is the only library that pings right after the handshake; the others wait until they are idle.
 func (c *Client) notePing(received time.Duration) (answered bool) {
 	ka := &c.reader.keepalive
 	if received-c.acceptedAt < min(c.timeout()/8, 500*time.Millisecond) {
@@ -171,7 +173,7 @@ func (c *Client) notePing(received time.Duration) (answered bool) {
 	return true
 }
 
-// waitedBehind returns for how long, at least, the current request has waited behind held ones.
+// waitedBehind returns a lower bound on how long req has waited behind throttled requests.
 func (c *Client) waitedBehind(req *request) time.Duration {
 	ka := &c.reader.keepalive
 	if c.stats.received.Load() > ka.lastSeen {
@@ -180,19 +182,19 @@ func (c *Client) waitedBehind(req *request) time.Duration {
 	return max(0, req.received-ka.seenAt)
 }
 
-// A frameCounter counts the requests in a connection's bytes.
+// A frameCounter counts the requests in a connection's unserved input.
 type frameCounter struct {
 	frames int64
 	pings  int
 	closes bool
 
-	head    [4 + headerLen]byte // of the next frame
+	head    [4 + headerLen]byte // length prefix and header of the next frame
 	headLen int
-	skip    int  // bytes of the last frame's record that are still to come
-	broken  bool // the connection will end at this frame
+	skip    int  // bytes of the current frame's body that are still to come
+	broken  bool // a frame is too short, so the connection will end there
 }
 
-// count takes the next bytes, which may end anywhere. The first must begin a frame.
+// count consumes the next piece of input. Pieces may split frames anywhere, but the first must start at a frame.
 func (s *frameCounter) count(data []byte) {
 	for len(data) > 0 && !s.broken {
 		skipped := min(s.skip, len(data))

@@ -13,14 +13,14 @@ import (
 	"paddock/proto"
 )
 
-// This file decides who gets ClickHouse Keeper's operations (docs/protocol/keeper.md). lookup knows
-// only Apache's rows, and extend replaces its result. A learner forwards a write as it is, so in
-// an ensemble they are offered only while the driver says that every voter can serve them.
+// This file decides which clients get ClickHouse Keeper's operations (docs/protocol/keeper.md). lookup returns only
+// Apache ZooKeeper's operations, and selectKeeperOp substitutes Keeper's. A learner forwards writes unchanged, so an
+// ensemble offers them only while every voter supports them.
 
-// These rows take the place of Apache's.
+// Keeper's variants of getData, multi and multiRead.
 var discovery, keeperMulti, keeperMultiRead *operation
 
-// offeredFeatures is what discovery advertises: what the rows have, and what this file adds.
+// offeredFeatures is what discovery advertises. init adds the feature of each operation.
 var offeredFeatures = proto.FeatureMultiRead | proto.FeatureMultiWatches | proto.FeatureMaxRequestSize
 
 func init() {
@@ -36,9 +36,9 @@ func init() {
 	}
 }
 
-// OfferKeeper starts or ends the offer in an ensemble. At its end the clients that rely on it are
-// disconnected, since they ask only once on a connection. The driver calls it before the role
-// whose leader may not know the operations.
+// OfferKeeper turns Keeper's operations on or off. Turning them off disconnects the clients that use them, because a
+// client discovers features only once per connection. The driver calls it before starting a role whose leader may lack
+// these operations.
 func (p *Pipeline) OfferKeeper(on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,7 +53,7 @@ func (p *Pipeline) OfferKeeper(on bool) {
 			closed++
 		}
 	}
-	if closed > 0 { // one line, since those of single connections may be left out
+	if closed > 0 { // log a summary, because lines about single connections are rate-limited
 		p.opt.Logger.Warn("closed the connections that use ClickHouse Keeper operations: "+
 			"keeper.features is no longer confirmed on every voter", "connections", closed)
 	}
@@ -62,16 +62,16 @@ func (p *Pipeline) OfferKeeper(on bool) {
 // OffersKeeper reports whether clients get Keeper's operations now.
 func (p *Pipeline) OffersKeeper() bool { return p.keeperOffered.Load() }
 
-// useKeeperOps reports whether the client may use Keeper's operations. If so, OfferKeeper knows that it does.
+// useKeeperOps reports whether the client may use Keeper's operations, and if so marks it for OfferKeeper.
 func (c *Client) useKeeperOps() bool {
 	if !c.srv.keeperOffered.Load() {
 		return false
 	}
 	c.usesKeeperOps.Store(true)
-	return c.srv.keeperOffered.Load() // again, or the offer could end unnoticed between the two
+	return c.srv.keeperOffered.Load() // check again, in case OfferKeeper ran before the mark was set
 }
 
-// selectKeeperOp gives a call Keeper's row, if that is the one for it.
+// selectKeeperOp replaces req.operation with Keeper's variant, if there is one for this request and client.
 func (c *Client) selectKeeperOp(req *request) {
 	first := !c.reader.sentRequest
 	c.reader.sentRequest = c.reader.sentRequest || req.operation.kind != kindPing
@@ -81,7 +81,7 @@ func (c *Client) selectKeeperOp(req *request) {
 		case proto.FeaturesPath, proto.APIVersionPath, proto.MaxRequestSizePath:
 			req.operation = discovery
 			if !c.useKeeperOps() {
-				req.refusal = proto.ErrNoNode // whatever a client has stored there
+				req.refusal = proto.ErrNoNode // even if a client has created that znode
 			} else if first && string(path) != proto.MaxRequestSizePath {
 				c.reader.keeperForm = true
 			}
@@ -91,7 +91,7 @@ func (c *Client) selectKeeperOp(req *request) {
 			req.operation = keeperMultiRead
 		}
 	case proto.OpMulti:
-		if c.srv.keeperOffered.Load() { // gather calls rely if a step needs it
+		if c.srv.keeperOffered.Load() { // batchWrite calls useKeeperOps if a step needs it
 			req.operation = keeperMulti
 		}
 	default:
@@ -101,8 +101,8 @@ func (c *Client) selectKeeperOp(req *request) {
 	}
 }
 
-// discover answers a getData of a znode that describes the server. No tree has these, so that
-// Apache's server does not advertise them from the same files.
+// discover serves a getData of one of Keeper's feature znodes. They are not in the tree, so that Apache ZooKeeper does
+// not advertise the features if it is started on the same data.
 func discover(r *query.Read, out []byte) ([]byte, proto.Code) {
 	var q proto.PathWatch
 	d := r.Decoder()
@@ -120,9 +120,9 @@ func discover(r *query.Read, out []byte) ([]byte, proto.Code) {
 	return jute.Append(out, &proto.DataStat{Data: data, Stat: proto.Stat{DataLength: int32(len(data))}}), proto.OK
 }
 
-// unsupportedHandshake names the setting with which ClickHouse sends a handshake of Keeper's, or returns "".
-// Such a handshake has more fields after its protocol version, so the rest would be misread. The one for
-// use_compression has none, and ClickHouse then falls back by itself.
+// unsupportedHandshake recognises Keeper's extended handshakes, whose extra fields would be misread. It returns a
+// reason that names the ClickHouse setting to turn off, or "". The handshake for use_compression has no extra fields,
+// and ClickHouse falls back from it by itself.
 func unsupportedHandshake(frame []byte) (why string) {
 	const withXid64, withTracing = 11, 12
 	var version int32
@@ -137,8 +137,8 @@ func unsupportedHandshake(frame []byte) (why string) {
 	return ""
 }
 
-// An keeperApplier is the outcome of one of Keeper's writes, which is logged as a multi of what it has
-// changed. It is true if the reply has the request's path.
+// A keeperApplier handles one of Keeper's writes, which is logged as a multi of standard operations. Its value says
+// whether the response contains the request's path.
 type keeperApplier bool
 
 const (
@@ -159,10 +159,10 @@ func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *pre
 	return e.applyOps(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
 }
 
-// applyOps changes the tree by the operations that s has become, and appends its record.
+// applyOps applies the operations that s was turned into, and appends the response body.
 func (e keeperApplier) applyOps(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found, out []byte) []byte {
 	for _, op := range ops {
-		w.ApplyFound(t, op, found) // a step that becomes several has found nothing
+		w.ApplyFound(t, op, found) // found is empty if there are several operations
 	}
 	if e == pathReply {
 		out = reply.AppendString(out, s.Path)

@@ -13,11 +13,13 @@ import (
 	"paddock/proto"
 )
 
-// This file serves Keeper's reads (docs/protocol/keeper.md#large-batches). Such a read begins in its
-// turn like any other. Its reader then sends the reply in parts, and serves no later request
-// meanwhile. So the frame needs no copy, and no later reply overtakes the event of a late watch.
+// This file serves ClickHouse Keeper's reads (docs/protocol/keeper.md#large-batches), whose responses can be very
+// large. Such a read takes its view of the tree in session order, like any other. The client's reader then streams the
+// response in parts, and serves no other request meanwhile. So the request frame needs no copy, and no later response
+// can overtake an event of a watch that the read sets.
 
-// A keeperRead is one of Keeper's reads on its way. It implements query.Stream.
+// A keeperRead is one of Keeper's reads in progress. It implements query.Stream. The goroutine that serves the read
+// calls begin while the client's reader waits. Otherwise the reader owns it.
 type keeperRead struct {
 	*query.Batch
 	c *Client // nil until the read has begun
@@ -27,26 +29,26 @@ type keeperRead struct {
 	latencies *meter.Distribution
 	began     time.Duration
 	checked   time.Duration // when the connection was last known to be open
-	unsent    int           // bytes of the frame
+	unsent    int           // bytes of the response frame that are not queued yet
 
-	// The reasons to end early.
-	unwanted       bool // the client has gone, or the server stops
-	retainsTooMuch bool // it has retained too much
+	// Reasons to end early.
+	unwanted       bool // the client has disconnected, or the server is stopping
+	retainsTooMuch bool // its view holds too much overwritten data
 }
 
 const (
-	batchShares = 2                      // of Options.MaxBatch, for the large frames of all clients
-	batchGrace  = time.Second            // for so long a batch may retain any amount of old state
-	batchPoll   = 100 * time.Millisecond // between two looks at that amount, while the client does not read
+	batchShares = 2                      // the large request frames of all clients may use this many times MaxBatch
+	batchGrace  = time.Second            // a read may retain any amount of overwritten data for this long
+	batchPoll   = 100 * time.Millisecond // how often that amount is checked while the client is not reading
 
 	oversizeLinesPerSecond = 1
-	oversizeKept           = 4 << 10 // bytes of a refused write, for its path in the logs
+	oversizeKept           = 4 << 10 // bytes kept of a refused write, enough to log its path
 )
 
-// checkSize refuses a request that only a batch may be as long as. A write must never pass: no
-// other server could read it from the log. ClickHouse knows one limit for all requests, and would
-// lose its session with the connection, so a write gets an error. It reports false if it has
-// disconnected the client.
+// checkSize enforces jute.maxbuffer for a ClickHouse client, whose connection accepts longer frames for the sake of
+// multiRead. An oversized write must never pass, because no other server could read it from the log. It gets an error
+// response, since ClickHouse would lose its session along with the connection. Any other oversized request disconnects
+// the client, and checkSize reports false.
 func (rd *Reader) checkSize(c *Client, req *request) bool {
 	p, size := rd.p, headerLen+len(req.body)
 	if size <= p.opt.MaxRequest || req.operation == keeperMultiRead {
@@ -73,7 +75,7 @@ func (o *operation) isKeeperRead() bool {
 	return o == keeperMultiRead || o.feature != 0 && o.kind == kindRead
 }
 
-// decodeMembers sets the batch of one of Keeper's reads. That takes too long for a view.
+// decodeMembers decodes the member reads into req.keeperRead. It is too slow to call while a view is open.
 func (req *request) decodeMembers(limit int) (code proto.Code) {
 	var b *query.Batch
 	if req.operation == keeperMultiRead {
@@ -87,9 +89,9 @@ func (req *request) decodeMembers(limit int) (code proto.Code) {
 	return code
 }
 
-// begin takes a long view of the tree and a place in the reply queue.
+// begin takes a snapshot view of the tree and a slot in the reply queue.
 func (b *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
-	if c.srv.stopped.Load() { // the reader may have left, and its frame with it
+	if c.srv.stopped.Load() { // the reader may have exited, so its frame may be invalid
 		c.abort("")
 		return
 	}
@@ -98,7 +100,7 @@ func (b *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
 	b.Begin(&v.Read)
 }
 
-// stream sends the reply of a batch that has begun.
+// stream sends the response, after begin.
 func (b *keeperRead) stream(req *request) {
 	defer b.Close()
 	c, h := b.c, &b.header
@@ -125,7 +127,7 @@ func (b *keeperRead) stream(req *request) {
 	c.out.FillLast(b.slot, last, h, reply.HeaderLen+size)
 }
 
-// newPart returns a buffer for the next part, with room for the member that fills it.
+// newPart returns a buffer for the next part, with spare room for the member that overflows it.
 func (b *keeperRead) newPart() []byte {
 	return make([]byte, 0, min(b.unsent, reply.Small+reply.Small/8))
 }
@@ -136,7 +138,7 @@ func (b *keeperRead) Missed(e proto.EventType, path string) { b.c.sendMissed(nil
 // Pause implements query.Stream.
 func (b *keeperRead) Pause(part []byte) ([]byte, bool) {
 	c := b.c
-	c.touch(c.srv.now()) // its pings are not read meanwhile
+	c.touch(c.srv.now()) // its pings are not read while it streams
 	if len(part) < reply.Small {
 		return part, b.wanted()
 	}
@@ -151,8 +153,8 @@ func (b *keeperRead) Pause(part []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// wanted reports whether the batch may go on. While it runs, the tree keeps the old state of all
-// that others write. So a client that read slowly could otherwise fill the memory.
+// wanted reports whether the read may continue. While it runs, the tree keeps the old version of everything that is
+// overwritten, so a slow client could otherwise exhaust the memory.
 func (b *keeperRead) wanted() bool {
 	c, now := b.c, b.c.srv.now()
 	if now-b.checked > batchGrace {
@@ -164,7 +166,7 @@ func (b *keeperRead) wanted() bool {
 	return !b.unwanted && !b.retainsTooMuch
 }
 
-// whyEnded returns what to log about a batch that has ended early.
+// whyEnded returns the reason to log for a read that ended early.
 func (b *keeperRead) whyEnded() string {
 	switch {
 	case b.unwanted:

@@ -7,9 +7,9 @@ import (
 	"paddock/proto"
 )
 
-// The driver of a leader calls these methods.
+// This file handles what learners send to the leader, and the results of its barriers. The driver calls these methods.
 
-// ForwardedRequest is a learner's REQUEST.
+// ForwardedRequest is a learner's REQUEST packet.
 type ForwardedRequest struct {
 	From    int64 // the learner's id
 	Session int64
@@ -19,15 +19,15 @@ type ForwardedRequest struct {
 	IDs     []proto.ClientInfo
 }
 
-// No more than this is prepared at a time, so that other writers get their turn.
+// These bound a batch of writes that is prepared under Pipeline.mu, so that other writers get their turn.
 const (
 	batchWrites = 32
 	batchBytes  = 64 << 10
 )
 
-// ProposeForwarded proposes the writes that learners have forwarded. Each becomes a transaction,
-// if only an error, because its learner waits for one. Remote copies the bodies. It
-// ignores syncs, which the consensus core answers.
+// ProposeForwarded prepares and proposes the writes that learners have forwarded. It runs on the applier. Every write
+// becomes a transaction, if only an error transaction, because its learner waits for one. The bodies are copied. Syncs
+// are ignored, because package zab responds to them.
 func (p *Pipeline) ProposeForwarded(list []ForwardedRequest) {
 	l, ok := p.role().(*leader)
 	if !ok {
@@ -47,6 +47,7 @@ func (p *Pipeline) ProposeForwarded(list []ForwardedRequest) {
 	}
 }
 
+// decodeForwarded decodes a forwarded write. An invalid one gets a refusal, and so becomes an error transaction.
 func (p *Pipeline) decodeForwarded(fwd *ForwardedRequest) *queuedRequest {
 	ids := make([]acl.ID, len(fwd.IDs))
 	for i, id := range fwd.IDs {
@@ -54,7 +55,7 @@ func (p *Pipeline) decodeForwarded(fwd *ForwardedRequest) *queuedRequest {
 	}
 	entry := lookupAny(fwd.Op)
 	switch {
-	case p.opt.Keeper && fwd.Op == proto.OpMulti: // also just after the end of the offer
+	case p.opt.Keeper && fwd.Op == proto.OpMulti: // even if the offer has just ended
 		entry = keeperMulti
 	case !p.opt.Keeper && entry.feature != 0:
 		entry = unknown
@@ -72,10 +73,10 @@ func (p *Pipeline) decodeForwarded(fwd *ForwardedRequest) *queuedRequest {
 	return r
 }
 
-// RevalidateRemote reports whether a session is alive. If so, it moves to the learner
-// from, and its client here is disconnected.
+// RevalidateRemote reports whether a session is alive. If so, the session moves to the learner from, and any client
+// that it has on this server is disconnected.
 func (p *Pipeline) RevalidateRemote(from, session int64, timeoutMs int32) (valid bool) {
-	p.mu.Lock() // a write of that client comes before the learner's sync, or not at all
+	p.mu.Lock() // any write of that client is then proposed before the learner's sync, or never
 	defer p.mu.Unlock()
 	s := p.sessions.Get(session)
 	if s == nil || s.Closing() || s.Local() {
@@ -90,8 +91,8 @@ func (p *Pipeline) RevalidateRemote(from, session int64, timeoutMs int32) (valid
 	return true
 }
 
-// TouchRemote takes a learner's touches. They never shorten a deadline, because the
-// session may have another connection with a longer timeout by now.
+// TouchRemote renews the sessions that a learner reports as active. It never shortens a deadline, because the session
+// may by now have another connection with a longer timeout.
 func (p *Pipeline) TouchRemote(from int64, touches []Touch) {
 	now := p.now().Milliseconds()
 	for _, t := range touches {
@@ -101,13 +102,13 @@ func (p *Pipeline) TouchRemote(from int64, touches []Touch) {
 	}
 }
 
-// BarrierPassed answers Leadership.Barrier.
+// BarrierPassed completes the sync that called Leadership.Barrier with token.
 func (p *Pipeline) BarrierPassed(token uint64) {
 	p.endBarrier(token, func(r *queuedRequest) { r.client.synced(r) })
 }
 
-// BarrierFailed answers Leadership.Barrier, and disconnects the client of the sync. If the
-// term has ended, the sync waits for the next leader instead.
+// BarrierFailed disconnects the client whose sync called Leadership.Barrier with token. If the term has ended, it does
+// nothing, and the sync is sent to the next leader.
 func (p *Pipeline) BarrierFailed(token uint64) {
 	p.endBarrier(token, func(r *queuedRequest) { r.client.drop("its sync could not be confirmed") })
 }

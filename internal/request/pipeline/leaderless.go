@@ -9,7 +9,7 @@ import (
 	"paddock/proto"
 )
 
-// leaderless is what the two roles without a leader share: writes stay in their queues.
+// leaderless is the common part of the electing and readOnly roles, which neither propose nor forward writes.
 type leaderless struct{ p *Pipeline }
 
 func (l leaderless) precheck(r *queuedRequest) proto.Code { return l.p.unforwardable(r) }
@@ -21,12 +21,12 @@ func (leaderless) detached(c *Client) {
 	c.clearQueue()
 }
 
-// electing is the role during an election. Clients keep their connections. Their pings are
-// answered, their other requests and new handshakes wait, and no session expires.
+// electing is the role during an election. Clients stay connected and get responses to pings. Their other requests and
+// new handshakes wait, and no session expires. Pipeline.mu guards the fields.
 type electing struct {
 	leaderless
-	handshakes []*Client // oldest first
-	overdue    bool      // handshakes no longer wait
+	handshakes []*Client // waiting for the next role, oldest first
+	overdue    bool      // the election is taking too long, so handshakes are refused
 }
 
 const (
@@ -34,7 +34,8 @@ const (
 	whyReadOnly = "the server is read-only, the client does not accept that"
 )
 
-// RefusesAll reports whether a connection was closed because the server serves no such client at present.
+// RefusesAll reports whether why, the reason for closing a connection, is the server's state and not the client's
+// fault.
 func RefusesAll(why string) bool {
 	return why == whyNoLeader || why == whyReadOnly || why == whyDigestMismatch || why == whyLeaderAlone
 }
@@ -47,7 +48,7 @@ func (e *electing) connect(c *Client) (ok bool, why string) {
 	return true, ""
 }
 
-// expire closes the handshakes that their clients have given up, since an election may last long.
+// expire closes the waiting handshakes whose clients have disconnected, since an election may take long.
 func (e *electing) expire(int64) {
 	e.p.mu.Lock()
 	defer e.p.mu.Unlock()
@@ -65,7 +66,7 @@ func (e *electing) expire(int64) {
 
 func (*electing) end() {}
 
-// isolated also refuses handshakes, once the election takes longer than any client waits.
+// isolated also starts refusing handshakes once the election has taken longer than a client would wait.
 func (e *electing) isolated(contact LeaderContact) {
 	e.p.dropUnconfirmed()
 	if contact.Away {
@@ -77,7 +78,7 @@ func (e *electing) isolated(contact LeaderContact) {
 	}
 }
 
-// refuseHandshakes refuses all handshakes that are not answered yet.
+// refuseHandshakes refuses all waiting handshakes.
 func (e *electing) refuseHandshakes(why string) {
 	for _, c := range e.handshakes {
 		c.refuse(why)
@@ -93,9 +94,9 @@ func (p *Pipeline) dropAll(why string) {
 	}
 }
 
-// readOnly is the role of a server without a quorum that serves reads to the clients that
-// accept this (docs/protocol/sessions.md#read-only-mode). Their sessions are local.
-// Apache's server needs local sessions enabled for that; this one does not.
+// readOnly is the role of a server without a quorum that serves reads to clients that allow it
+// (docs/protocol/sessions.md#read-only-mode). Their sessions are local. Unlike Apache ZooKeeper, it does not need local
+// sessions to be enabled.
 type readOnly struct{ leaderless }
 
 func (r readOnly) connect(c *Client) (ok bool, why string) {
@@ -109,7 +110,7 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 	case p.tree.Shows() > proto.Zxid(p.applied.Load()):
 		return false, "the server is read-only, and its last synchronisation is incomplete"
 	case id != 0 && s == nil && !p.createdHere(id):
-		// The answer must not be "expired", because this server may be behind.
+		// Do not respond with "expired", because this server may be behind.
 		return false, "the server is read-only and does not know its client's session"
 	case s != nil && !s.Local() && !s.Ended():
 		return false, "the server is read-only and cannot resume a read-write session"

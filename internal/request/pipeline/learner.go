@@ -10,11 +10,12 @@ import (
 	"paddock/proto"
 )
 
-// learner is the role of a follower or an observer. It forwards writes to the leader.
+// learner is the role of a follower or an observer. It serves reads locally, and forwards writes and syncs to the
+// leader.
 type learner struct {
 	p     *Pipeline
 	up    Uplink
-	syncs []func() // one for each forwarded sync, called at its answer; guarded by p.mu
+	syncs []func() // a callback for each forwarded sync, oldest first; guarded by p.mu
 }
 
 func (l *learner) precheck(r *queuedRequest) proto.Code {
@@ -24,6 +25,7 @@ func (l *learner) precheck(r *queuedRequest) proto.Code {
 	return l.p.unforwardable(r)
 }
 
+// send forwards the requests. A write stays in its client's queue until matchForwardedOrAbort finds its transaction.
 func (l *learner) send(batch []*queuedRequest) {
 	for _, r := range batch {
 		switch c := r.client; {
@@ -38,7 +40,7 @@ func (l *learner) send(batch []*queuedRequest) {
 			fallthrough
 		default:
 			c.queue.mu.Lock()
-			req := r.request // the applier may recycle r as soon as it counts as sent
+			req := r.request // copy first: once sent is set, the applier may complete and recycle r
 			r.sent = true
 			c.queue.mu.Unlock()
 			l.up.Forward(c.session.ID(), req.xid, req.op, req.body, c.wire.encode(req.ids))
@@ -46,10 +48,10 @@ func (l *learner) send(batch []*queuedRequest) {
 	}
 }
 
-// wireIDs are a client's identities as a REQUEST has them. Pipeline.mu guards them.
+// wireIDs caches a client's identities in the form of a REQUEST packet. Pipeline.mu guards it.
 type wireIDs struct {
 	list []proto.ClientInfo
-	of   *acl.ID // the first of the identities that list was made from
+	of   *acl.ID // first element of the slice that list was made from, as the cache key
 }
 
 // encode converts ids. They rarely change, so it keeps the last result.
@@ -67,7 +69,7 @@ func (w *wireIDs) encode(ids []acl.ID) []proto.ClientInfo {
 
 func (l *learner) flush() { l.up.Flush() }
 
-// Synced is called when the leader has answered the oldest forwarded sync.
+// Synced is called when the leader has responded to the oldest forwarded sync.
 func (p *Pipeline) Synced() {
 	p.asLearner(func(l *learner) {
 		if len(l.syncs) > 0 {
@@ -95,8 +97,8 @@ func (l *learner) connect(c *Client) (ok bool, why string) {
 	return l.p.handshake(c, l.resume)
 }
 
-// resume asks the leader whether the session is alive, which moves it here, and sends a
-// sync behind that question.
+// resume asks the leader to revalidate the session, which moves it to this server. It then sends a sync, whose response
+// shows that the session's earlier writes are applied here.
 func (l *learner) resume(c *Client) bool {
 	p, id := l.p, c.connectRequest.SessionID
 	res := &resume{c: c}
@@ -104,7 +106,7 @@ func (l *learner) resume(c *Client) bool {
 		if old, ok := s.Owner().(*Client); ok {
 			old.drop("")
 		}
-		res.valid = !s.Global() // the leader does not know a local session
+		res.valid = !s.Global() // a local session needs no revalidation, and the leader does not know it
 	}
 	p.beginResume(res)
 	if !res.valid {
@@ -118,7 +120,7 @@ func (l *learner) resume(c *Client) bool {
 	return true
 }
 
-// Revalidated takes the leader's answer to Uplink.Revalidate.
+// Revalidated delivers the leader's response to Uplink.Revalidate.
 func (p *Pipeline) Revalidated(session int64, valid bool) {
 	p.asLearner(func(*learner) {
 		switch i := slices.IndexFunc(p.resumes, func(res *resume) bool { return res.c.connectRequest.SessionID == session && !res.valid }); {
@@ -132,6 +134,7 @@ func (p *Pipeline) Revalidated(session int64, valid bool) {
 	})
 }
 
+// detached drops the client's requests, and keeps its last activity for the next report to the leader.
 func (l *learner) detached(c *Client) {
 	l.p.keepSession(c)
 	c.clearQueue()
@@ -140,8 +143,8 @@ func (l *learner) detached(c *Client) {
 	}
 }
 
-// expire also disconnects silent clients. If such a client has moved to another server,
-// its session goes on, and nothing else would close its connection here.
+// expire ends local sessions and disconnects unresponsive clients. If such a client has moved to another server, its
+// session stays alive, so nothing else would close its connection here.
 func (l *learner) expire(nowMs int64) {
 	p := l.p
 	p.leases.touchUnread()

@@ -9,42 +9,42 @@ import (
 	"paddock/internal/data/session"
 )
 
-// Every answer tells a client that its session is alive, and so that it still holds its locks.
-// In an ensemble another server may expire the session. So each client has a lease: the time
-// until which no leader does (docs/internals/consensus.md#leases). A client whose lease has ended gets no
-// more answers, and a lease that has ended is not renewed.
+// This file keeps a server from serving a session that the leader may have expired. Every response tells a client that
+// its session is alive, and so that it still holds its locks. Each client therefore has a lease: a time before which no
+// leader can expire its session (docs/internals/consensus.md#leases). Once the lease has expired, the client gets no
+// more responses, and the lease is never renewed. lease_renewal.go extends the leases.
 
 // clientLease is the lease of one client.
 type clientLease struct {
-	end     atomic.Int64 // a time, or leaderLease; changed under Leases.mu or Pipeline.mu
-	touched atomic.Bool  // the client was active since the last Touches
+	end     atomic.Int64 // a Pipeline.Now time, or leaderLease; set under Leases.mu or Pipeline.mu
+	touched atomic.Bool  // the client was active since the last Leases.Touches
 
 	// Guarded by Leases.mu.
-	reported  time.Duration // the last Touches with its session that the leader has
-	touchSent time.Duration // the first that the leader may not have yet, or 0
+	reported  time.Duration // send time of the last report of this session that the leader has confirmed
+	touchSent time.Duration // send time of the oldest unconfirmed report, or 0
 	timer     leaseTimer
 }
 
-// restart sets the end, and forgets the pauses before now. Leases.mu is held.
+// restart sets the end of the lease, and ignores pauses before now. Leases.mu is held.
 func (l *clientLease) restart(end, now time.Duration) {
 	l.end.Store(int64(end))
 	l.timer = leaseTimer{end: end, countedTo: now}
 }
 
-// leaderLease is the lease of a leader's client. The leader itself decides its expiry.
+// leaderLease marks the lease of a leader's client, whose end leaseEnd derives from the last contact with a quorum.
 const leaderLease = -1
 
-// leaseDuration returns how long a lease lasts. It is shorter than the timeout, since clocks differ.
+// leaseDuration returns the length of a lease for a timeout: 5% less, to allow for clock drift.
 func leaseDuration(timeout time.Duration) time.Duration { return timeout - timeout/20 }
 
-// clientReadTimeout returns two thirds of a session's timeout. Client libraries give up a silent
-// server after that time, and use the rest to find another.
+// clientReadTimeout returns how long client libraries wait for an unresponsive server: two thirds of the session
+// timeout. They use the last third to find another server.
 func clientReadTimeout(timeout time.Duration) time.Duration { return timeout * 2 / 3 }
 
 func (c *Client) timeout() time.Duration { return time.Duration(c.timeoutMs) * time.Millisecond }
 
-// leastTimeout returns the shorter of the connection's timeout and that of s, which may be nil. A
-// new leader knows only the latter.
+// leastTimeout returns the shorter of the timeout negotiated on this connection and the one that session s was created
+// with. A new leader knows only the latter. s may be nil.
 func (c *Client) leastTimeout(s *session.Session) time.Duration {
 	if s == nil {
 		return c.timeout()
@@ -52,7 +52,7 @@ func (c *Client) leastTimeout(s *session.Session) time.Duration {
 	return min(c.timeout(), time.Duration(s.Timeout())*time.Millisecond)
 }
 
-// leaseEnd returns the end of the lease of a client with the session s.
+// leaseEnd returns when the client's lease on session s expires.
 func (c *Client) leaseEnd(s *session.Session) time.Duration {
 	if end := c.lease.end.Load(); end != leaderLease {
 		return time.Duration(end)
@@ -60,7 +60,7 @@ func (c *Client) leaseEnd(s *session.Session) time.Duration {
 	return time.Duration(c.srv.leases.quorumHeard.Load()) + leaseDuration(c.leastTimeout(s))
 }
 
-// leaseExpired reports whether a leader may have expired the client's session s by now.
+// leaseExpired reports whether a leader may have expired session s by now.
 func (c *Client) leaseExpired(s *session.Session, now time.Duration) bool {
 	return c.srv.leases.enabled.Load() && now >= c.leaseEnd(s) && !s.Local()
 }
@@ -72,15 +72,15 @@ func (p *Pipeline) beginLease(c *Client) {
 	p.leases.begin(c, p.sessions.Get(c.connectRequest.SessionID))
 }
 
-// leaseTimer follows the timeout of a session as its leader counts it, so that a learner can keep a
-// client through a pause. The leader adds every pause to the timeout, but the respite only once
-// (session.Tracker.Pause). A lease that got more would outlast its session.
+// leaseTimer is a learner's lower bound on the leader's deadline for a session, which lets it keep a client while the
+// leader is paused. The leader extends the deadline by every pause, but adds the grace period (Respite) only once
+// (session.Tracker.Pause). The timer must not add more, or the lease would outlast the session.
 type leaseTimer struct {
-	end       time.Duration // the session lives until then, even without the respite
+	end       time.Duration // the session lives until then, not counting the grace period
 	countedTo time.Duration // end includes the pauses before this time
 }
 
-// advance records that the session lives until end, as is known at now.
+// advance records that, as of now, the session is known to live until end.
 func (t *leaseTimer) advance(end, now time.Duration) {
 	if end > t.end {
 		t.end = end
@@ -88,7 +88,7 @@ func (t *leaseTimer) advance(end, now time.Duration) {
 	}
 }
 
-// addPause counts the span for which a quorum has vouched.
+// addPause extends the timer by the part of the quorum-confirmed pause that it has not counted yet.
 func (t *leaseTimer) addPause(contact *LeaderContact) {
 	if uncounted := contact.Vouched - max(contact.VouchedSince, t.countedTo); uncounted > 0 {
 		t.end += leaseDuration(uncounted)
@@ -96,18 +96,18 @@ func (t *leaseTimer) addPause(contact *LeaderContact) {
 	}
 }
 
-// vouchedEnd returns the end of the lease that rests on a quorum's word. least is as from
-// Client.leastTimeout.
+// vouchedEnd returns the end of the lease during a quorum-confirmed pause. It must hold whether the leader returns or
+// is replaced. least is Client.leastTimeout.
 func (t *leaseTimer) vouchedEnd(contact *LeaderContact, least time.Duration) time.Duration {
 	underThisLeader := t.end + leaseDuration(contact.Respite)
-	afterAnElection := contact.Vouched + leaseDuration(min(least, contact.Respite)) // the next leader starts the timeout again
+	afterAnElection := contact.Vouched + leaseDuration(min(least, contact.Respite)) // a new leader restarts the timeout
 	return min(underThisLeader, afterAnElection)
 }
 
-// Now is the clock of Lease and Leases.Touches.
+// Now is the clock for LeaderContact and Leases.Touches.
 func (p *Pipeline) Now() time.Duration { return p.now() }
 
-// eachLeaseHolder calls visit for the clients with a session, and for those that wait in their handshake.
+// eachLeaseHolder calls visit for every client that has a session or is waiting for one.
 func (p *Pipeline) eachLeaseHolder(visit func(leaseHolder)) {
 	var waiting []leaseHolder
 	p.proposals.createSessions(false, func(r *queuedRequest) bool {
@@ -128,22 +128,22 @@ func (p *Pipeline) eachLeaseHolder(visit func(leaseHolder)) {
 	p.clients.each(func(c *Client) { visit(leaseHolder{c, c.session.ID(), c.session}) })
 }
 
-// pingsUnread reports whether the server itself keeps a client's pings from being read. Such a client
-// counts as active, since a disk may stall for longer than its timeout.
+// pingsUnread reports whether the server is not reading the client's pings, because its reader waits for a commit or
+// for the handshake. Such a client counts as active, since a disk can stall for longer than the session timeout.
 func (c *Client) pingsUnread() bool {
 	return (c.admission.blocked.Load() || c.Session() == nil) && c.link.Alive()
 }
 
-// disconnectAt returns when a server without contact disconnects the client, so that it has a third of
-// its timeout to find another.
+// disconnectAt returns when a server without a leader should disconnect the client, so that the client has a third of
+// its timeout left to find another server.
 func (c *Client) disconnectAt(s *session.Session) time.Duration {
 	least := c.leastTimeout(s)
 	return c.leaseEnd(s) - leaseDuration(least) + clientReadTimeout(least)
 }
 
-// dropUnconfirmed disconnects the clients that are due to leave. They would stay, because their
-// pings are answered. Clients of local sessions go too, since they may want a server that works.
-// p.mu is held.
+// dropUnconfirmed disconnects the clients whose disconnectAt has passed. They would not leave by themselves, because
+// their pings still get responses. This includes local sessions, whose clients also want a working server. p.mu is
+// held.
 func (p *Pipeline) dropUnconfirmed() {
 	for _, c := range p.clients.all() {
 		if p.now() >= c.disconnectAt(c.session) {

@@ -12,22 +12,22 @@ import (
 	"paddock/internal/data/session"
 )
 
-// Leases renews the clients' leases (lease_client.go) from the contact with a leader or a quorum, and collects
-// the touches that a learner reports. Any goroutine may call its methods. They wait for no lock that
-// a request holds, so heartbeats may depend on them.
+// Leases extends the clients' leases (lease_client.go) whenever the LeaderContact advances. On a learner it also
+// collects the active sessions to report to the leader. Any goroutine may call its methods. They never wait for a lock
+// that a request holds, so the heartbeat path may use them.
 type Leases struct {
 	tick    time.Duration
 	now     func() time.Duration
-	holders func(visit func(leaseHolder)) // is called under mu
+	holders func(visit func(leaseHolder)) // Pipeline.eachLeaseHolder; called under mu
 
-	enabled     atomic.Bool  // Set was called
-	quorumHeard atomic.Int64 // Lease.Heard of the epoch that the pipeline leads, or led last
+	enabled     atomic.Bool  // Set has been called; a standalone server has no leases
+	quorumHeard atomic.Int64 // LeaderContact.Heard of the epoch that the pipeline leads, or last led
 
 	mu           sync.Mutex
 	contact      LeaderContact
-	lastLead     LeaderContact   // the last with Leads
+	lastLead     LeaderContact   // the last contact in which this server was the leader
 	leadingEpoch int64           // the epoch of the last beginLead
-	relayed      map[int64]int32 // timeouts (ms) of active sessions without a connection here
+	relayed      map[int64]int32 // active sessions that have no connection here, and their timeouts in ms
 }
 
 // A leaseHolder is a client that has a lease.
@@ -39,7 +39,7 @@ type leaseHolder struct {
 
 func (h leaseHolder) local() bool { return h.session != nil && h.session.Local() }
 
-// Touch says that a session was active.
+// Touch reports that a session was active.
 type Touch struct {
 	Session   int64
 	TimeoutMs int32
@@ -52,7 +52,7 @@ func (l *Leases) init(tick time.Duration, now func() time.Duration, holders func
 	l.relayed = map[int64]int32{}
 }
 
-// Set takes the driver's news, and renews the leases. Before its first call the clients have none.
+// Set stores the driver's latest contact, and renews the leases.
 func (l *Leases) Set(contact LeaderContact) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -75,8 +75,8 @@ func (l *Leases) last() LeaderContact {
 	return l.contact
 }
 
-// begin gives a lease to a client whose handshake is sent to the leader. The leader starts the timeout
-// of the session s later. s may be nil.
+// begin starts the lease of a client whose handshake is about to go to the leader. This is safe, because the leader
+// restarts the session's timeout later than now. s may be nil.
 func (l *Leases) begin(c *Client, s *session.Session) {
 	now := l.now()
 	l.mu.Lock()
@@ -84,7 +84,11 @@ func (l *Leases) begin(c *Client, s *session.Session) {
 	c.lease.restart(now+leaseDuration(c.leastTimeout(s)), now)
 }
 
-// renew extends a lease as far as the contact allows. l.mu is held.
+// renew extends one lease as far as the contact allows. l.mu is held.
+//
+// The session lives for a timeout after the last report that the leader has confirmed. A newer leader may not have that
+// report, but it started after contact.Heard and restarted the timeout. The lease ends at the earlier of the two,
+// unless a quorum-confirmed pause extends it.
 func (l *Leases) renew(h leaseHolder) {
 	contact, lease := &l.contact, &h.client.lease
 	if lease.touchSent != 0 && lease.touchSent <= contact.Received {
@@ -98,12 +102,12 @@ func (l *Leases) renew(h leaseHolder) {
 	switch {
 	case end == leaderLease:
 		return
-	case h.local(): // it goes only if the server is of no use
+	case h.local(): // no leader expires it; the lease only decides when the client is disconnected
 	case now >= end:
 		return
 	case lease.reported >= contact.Since:
 		next = min(next, lease.reported+leaseDuration(h.client.timeout()))
-	default: // it went to an earlier leader, or was lost with its link
+	default: // the report went to an earlier leader, or was lost with its link
 		next = 0
 	}
 	lease.timer.advance(next, now)
@@ -116,7 +120,7 @@ func (l *Leases) renew(h leaseHolder) {
 	}
 }
 
-// beginLead makes the leases of the clients rest on the quorum of an epoch that this server leads.
+// beginLead switches the clients to leader leases, which depend on this server's quorum in epoch.
 func (l *Leases) beginLead(epoch int64, clients []*Client) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -127,20 +131,20 @@ func (l *Leases) beginLead(epoch int64, clients []*Client) {
 	}
 }
 
-// adoptLead passes the contact of a leader on, unless the pipeline is still in the term of an
-// earlier epoch. l.mu is held.
+// adoptLead updates quorumHeard, unless the contact is of another epoch than the one that the pipeline leads. l.mu is
+// held.
 func (l *Leases) adoptLead() {
 	if l.lastLead.Leads == l.leadingEpoch {
 		l.quorumHeard.Store(int64(l.lastLead.Heard))
 	}
 }
 
-// endLead fixes the ends of the leases that rested on this server's quorum.
+// endLead converts the leader leases into ordinary ones with a fixed end.
 func (l *Leases) endLead() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holders(func(h leaseHolder) {
-		if h.session != nil && h.session.Closing() { // the next leader may commit its end
+		if h.session != nil && h.session.Closing() { // the next leader may commit its closeSession
 			h.client.lease.end.Store(0)
 		} else {
 			h.client.lease.restart(h.client.leaseEnd(h.session), l.now())
@@ -148,7 +152,7 @@ func (l *Leases) endLead() {
 	})
 }
 
-// touchUnread keeps the sessions of unread clients alive at this server.
+// touchUnread renews the sessions of the clients whose pings are unread, on this server only.
 func (l *Leases) touchUnread() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -159,8 +163,8 @@ func (l *Leases) touchUnread() {
 	})
 }
 
-// Touches returns the sessions that were active since the last call. It is a learner's
-// answer to a PING (docs/protocol/quorum.md#packet-types), which is sent after at.
+// Touches returns the sessions that were active since the last call, for a learner's response to a PING
+// (docs/protocol/quorum.md#packet-types). That response must be sent after time at.
 func (l *Leases) Touches(at time.Duration) []Touch {
 	list := l.takeTouches(at)
 	slices.SortFunc(list, func(a, b Touch) int {
@@ -181,7 +185,7 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 		if !touched && !h.client.pingsUnread() {
 			return
 		}
-		if lease.touchSent == 0 || lease.touchSent < l.contact.Since { // or a slow link would never confirm one
+		if lease.touchSent == 0 || lease.touchSent < l.contact.Since { // keep the oldest, or a slow link never confirms one
 			lease.touchSent = at
 		}
 		list = append(list, Touch{h.id, h.client.timeoutMs})
@@ -198,7 +202,7 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 	return list
 }
 
-// Relay keeps the touches of an observer, or of a connection that has closed, for the next call of Touches.
+// Relay adds touches to the next result of Touches: those of an observer, or of a connection that has closed.
 func (l *Leases) Relay(touches ...Touch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -207,8 +211,8 @@ func (l *Leases) Relay(touches ...Touch) {
 	}
 }
 
-// UntilIsolated returns for how much longer the contact with a leader or quorum is normal. After that
-// the driver calls Pipeline.Isolated, several times in a tick.
+// UntilIsolated returns how long the server can go without more contact before it counts as isolated. From then on, the
+// driver calls Pipeline.Isolated several times per tick.
 func (l *Leases) UntilIsolated() (left time.Duration) {
 	contact := l.last()
 	if contact.Away {
@@ -217,11 +221,11 @@ func (l *Leases) UntilIsolated() (left time.Duration) {
 	return max(0, contact.Heard+l.tick-l.now())
 }
 
-// isolated reports whether there are leases, and the contact on which they rest is not normal.
+// isolated reports whether this ensemble member has lost contact with its leader or quorum.
 func (l *Leases) isolated() bool { return l.enabled.Load() && l.UntilIsolated() == 0 }
 
-// cutOff reports whether a learner has had no contact for so long that a handshake would wait in
-// vain, and use up the time that its client has to find another server.
+// cutOff reports whether a learner has been out of contact for so long that it should refuse handshakes. Letting them
+// wait would use up the time that the client has to find another server.
 func (l *Leases) cutOff(minTimeout time.Duration) bool {
 	const hiccup = 2 * time.Second
 	contact := l.last()

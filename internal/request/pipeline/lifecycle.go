@@ -52,7 +52,7 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	return p
 }
 
-// Start serves as a single server, which has no local sessions.
+// Start serves as a standalone server, which has no local sessions.
 func (p *Pipeline) Start(log Replicator) {
 	p.opt.LocalSessions = false
 	p.OfferKeeper(true)
@@ -60,7 +60,7 @@ func (p *Pipeline) Start(log Replicator) {
 	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }
 
-// LeadAlone makes a single server take writes, at its start or after Pause and Restore.
+// LeadAlone makes a standalone server accept writes, at startup or after Pause and Restore.
 func (p *Pipeline) LeadAlone(log Replicator) {
 	l := newLeader(p, log, p.adoptTree(false))
 	p.changeRole(l, 0, func() {})
@@ -74,16 +74,15 @@ func (p *Pipeline) StartEnsemble() {
 	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }
 
-// Stop ends the expiry of sessions and znodes. Requests are still served.
+// Stop stops the expiry of sessions and znodes. Requests are still served.
 func (p *Pipeline) Stop() {
 	for _, stop := range p.stops {
 		stop()
 	}
 }
 
-// Drain takes no more writes, and waits until those in flight are answered or ctx ends.
-// During an election it disconnects all clients instead. Afterwards no reader waits for
-// a request, so the connections can close.
+// Drain refuses new writes, and waits until those in flight have completed or ctx ends. During an election it
+// disconnects all clients instead. Afterwards no reader is blocked on a request, so the connections can close.
 func (p *Pipeline) Drain(ctx context.Context) {
 	p.mu.Lock()
 	p.closed.Store(true)
@@ -97,8 +96,8 @@ func (p *Pipeline) Drain(ctx context.Context) {
 	p.stopWaiting()
 }
 
-// Abandon is called when the log has failed. It takes no more writes, wakes all readers
-// that wait, and closes every connection.
+// Abandon is called when the log has failed. It refuses new writes, wakes all waiting readers and closes every
+// connection.
 func (p *Pipeline) Abandon() {
 	p.mu.Lock()
 	p.closed.Store(true)

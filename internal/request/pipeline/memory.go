@@ -13,31 +13,33 @@ import (
 	"paddock/internal/data/watch"
 )
 
-// Memory is the account of what the server's data holds. It puts a datalimit.Policy into effect.
+// Memory accounts for the memory of znodes, watches, sessions and connections, and enforces a datalimit.Policy on it. A
+// shortage is a period during which the use is near the limit; shortages are numbered from 1. Any goroutine may call
+// its methods.
 type Memory struct {
 	srv         *shared
 	policy      atomic.Pointer[datalimit.Policy]
-	connections atomic.Int64 // bytes
-	marked      atomic.Int64 // the last shortage from whose beginning watches and sessions count their growth
+	connections atomic.Int64 // bytes used by connections
+	marked      atomic.Int64 // the last shortage for which the growth counters of watches and sessions were reset
 	refused     [datalimit.Refusals]atomic.Int64
 	lastRefused atomic.Pointer[string]
-	learner     atomic.Int64 // the most bytes in reports
+	learner     atomic.Int64 // the largest value in reports, in bytes
 
 	// The last refusal of each kind during this shortage, or nil.
 	refusedWrite, refusedWatch, refusedSession atomic.Pointer[recheck]
 
 	mu      sync.Mutex
-	reports map[int64]learnerMemory // by the learner's id
+	reports map[int64]learnerMemory // by server id
 }
 
-// Memory returns the account of the pipeline's memory.
+// Memory returns the pipeline's memory accounting.
 func (p *Pipeline) Memory() *Memory { return &p.memory }
 
-// Policy returns the limit in force.
+// Policy returns the current limit.
 func (m *Memory) Policy() datalimit.Policy { return *m.policy.Load() }
 
-// SetPolicy puts a limit into force. Its owner repeats the call when Options.MemoryShort is called, since only then
-// do watches and sessions learn of a new shortage.
+// SetPolicy sets the limit. The memory monitor calls it again after Options.MemoryShort, because this is also where the
+// growth counters of watches and sessions are reset for a new shortage.
 func (m *Memory) SetPolicy(p datalimit.Policy) {
 	m.policy.Store(&p)
 	m.srv.sizeInput()
@@ -62,10 +64,10 @@ func (m *Memory) SetPolicy(p datalimit.Policy) {
 	m.marked.Store(shortage)
 }
 
-// Growth returns the account of the tree's growth.
+// Growth returns the tracker of the tree's growth.
 func (m *Memory) Growth() *datalimit.Growth { return m.srv.tree.Growth() }
 
-// Use returns what the data holds, without Use.Ephemeral. It takes no lock.
+// Use returns the current memory use, without Use.Ephemeral. It takes no lock.
 func (m *Memory) Use() datalimit.Use {
 	znodes, acls := m.srv.tree.Held()
 	return datalimit.Use{
@@ -78,7 +80,7 @@ func (m *Memory) Use() datalimit.Use {
 	}
 }
 
-// Allows reports whether why is no refusal. It counts a refusal of a path, or of a host.
+// Allows reports whether why is datalimit.None. Otherwise it counts the refusal, and records what, a path or a host.
 func (m *Memory) Allows(why datalimit.Refusal, what string) bool {
 	const longest = 200
 	if why == datalimit.None {
@@ -98,7 +100,7 @@ func (m *Memory) Refusals() map[string]int64 {
 	return counts
 }
 
-// LastRefused returns the path or the host of the last refusal, or "". Some clients do not say what has failed.
+// LastRefused returns the path or host of the last refusal, or "". Some clients do not report what has failed.
 func (m *Memory) LastRefused() string {
 	if last := m.lastRefused.Load(); last != nil {
 		return *last
@@ -106,7 +108,7 @@ func (m *Memory) LastRefused() string {
 	return ""
 }
 
-// current returns the policy and the use. It calls Options.MemoryShort if the use deserves a warning.
+// current returns the policy and the use. It calls Options.MemoryShort if the use is near the limit.
 func (m *Memory) current() (datalimit.Policy, datalimit.Use) {
 	policy, use := m.Policy(), m.Use()
 	if alarm := m.srv.opt.MemoryShort; alarm != nil && policy.Short(use) {
@@ -115,10 +117,10 @@ func (m *Memory) current() (datalimit.Policy, datalimit.Use) {
 	return policy, use
 }
 
-// alarmIfShort lets the monitor know at once of a shortage that writes have caused.
+// alarmIfShort tells the memory monitor at once if writes have caused a shortage.
 func (m *Memory) alarmIfShort() { m.current() }
 
-// MayWatch reports whether w may set a watch on the path. A path that it watches already adds nothing.
+// MayWatch reports whether w may set a watch on the path. A path that it already watches is always allowed.
 func (m *Memory) MayWatch(w watch.Watcher, path string) bool {
 	policy, use := m.current()
 	more := watch.Holds(path)
@@ -133,7 +135,7 @@ func (m *Memory) MayWatch(w watch.Watcher, path string) bool {
 	return m.Allows(why, path)
 }
 
-// MayRestore is MayWatch for a watch of a setWatches.
+// MayRestore is MayWatch for a watch that setWatches restores.
 func (m *Memory) MayRestore(w watch.Watcher, path string) bool {
 	policy, use := m.current()
 	more := watch.Holds(path)
@@ -141,7 +143,7 @@ func (m *Memory) MayRestore(w watch.Watcher, path string) bool {
 	if why == datalimit.None || m.srv.reads.Watches.HasAny(path, w) {
 		return true
 	}
-	// The client is disconnected, which frees the watches that it has restored so far.
+	// The client will be disconnected, which frees the watches restored so far. Its retry needs room for them all.
 	all := more + w.Watches().Holding().Bytes
 	m.refusedWatch.Store(new(func() datalimit.Refusal { return m.Policy().Restore(m.Use(), all) }))
 	return m.Allows(why, path)
@@ -153,7 +155,7 @@ func (m *Memory) MayConnect(host string) bool {
 	return m.Allows(policy.Connect(use), host)
 }
 
-// CountConnection counts more bytes for a connection, or fewer.
+// CountConnection adjusts the memory of connections by bytes, which may be negative.
 func (m *Memory) CountConnection(bytes int64) { m.connections.Add(bytes) }
 
 const (
@@ -163,7 +165,7 @@ const (
 	whyNoWatches = "memory.dataLimit leaves no room for its watches"
 )
 
-// checkNewSession returns why a host gets no new session, or "".
+// checkNewSession returns why a host may not open a session, or "".
 func (m *Memory) checkNewSession(host string) (why string) {
 	policy, use := m.current()
 	refusal := policy.NewSession(use, holdingOf(m.srv.sessions.Host(host), use))
@@ -181,14 +183,14 @@ func (m *Memory) checkNewSession(host string) (why string) {
 	return whyNoSession
 }
 
-// holdingOf returns the memory of a host's sessions. Each counts with an equal part of the connections.
+// holdingOf returns the memory of a host's sessions. Each session is charged an equal share of all connection memory.
 func holdingOf(h session.Host, use datalimit.Use) datalimit.Holding {
 	each := datalimit.SessionBytes + use.Connections/max(1, use.Sessions/datalimit.SessionBytes)
 	return datalimit.Holding{Bytes: int64(h.Sessions) * each, Grown: int64(h.Grown) * each, Most: int64(h.Most) * each}
 }
 
-// Shed disconnects the clients whose watches have grown most, and then those with most watches, if the server is in
-// danger. A client notices that, and sets its watches again wherever there is room.
+// Shed disconnects clients to free their watches while the server is close to running out of memory, in the order of
+// Watchers. A client then reconnects, and restores its watches on a server that has room.
 func (m *Memory) Shed() {
 	policy, use := m.Policy(), m.Use()
 	if !policy.Sheds(use, math.MaxInt64) {

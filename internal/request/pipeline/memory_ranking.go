@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// This file ranks who holds the memory for data: by growth during a shortage, and then by size.
+// This file ranks the users of data memory: first by their growth during the current shortage, then by size.
 
-// MemoryUse is the memory of a holder, in bytes.
+// MemoryUse is the memory of one subtree, client or host, in bytes.
 type MemoryUse struct {
 	Bytes int64
 	Grown int64 // since the shortage began; 0 if it has shrunk, or if memory is not short
@@ -19,7 +19,8 @@ func (a MemoryUse) rank(b MemoryUse) int {
 	return cmp.Or(cmp.Compare(b.Grown, a.Grown), cmp.Compare(b.Bytes, a.Bytes))
 }
 
-// useOf returns the Held of a client's watches or a host's sessions, whose counts of growth never rest.
+// useOf returns the MemoryUse of a client's watches or a host's sessions. Their growth counters always run, so grown is
+// used only if they were reset at the start of the current shortage.
 func (m *Memory) useOf(bytes, grown int64) MemoryUse {
 	shortage := m.Growth().Shortage()
 	if shortage == 0 || shortage != m.marked.Load() {
@@ -28,14 +29,14 @@ func (m *Memory) useOf(bytes, grown int64) MemoryUse {
 	return MemoryUse{bytes, max(0, grown)}
 }
 
-// A TopZnode is a subtree directly under the root. The top znodes themselves count together, as "/".
+// A TopZnode is a subtree directly under the root. The entry "/" covers the top-level znodes themselves.
 type TopZnode struct {
 	Path    string
-	GrownAt string // the subtree that has nearly all of the growth, or ""
+	GrownAt string // the subtree that accounts for nearly all of the growth, or ""
 	MemoryUse
 }
 
-// TopZnodes returns the first n top znodes, or none while the tree is being replaced.
+// TopZnodes returns the n highest-ranked subtrees, or none while the tree is being replaced.
 func (m *Memory) TopZnodes(n int) (list []TopZnode) {
 	if m.srv.loading.Load() {
 		return nil
@@ -62,7 +63,7 @@ type Watcher struct {
 	MemoryUse
 }
 
-// Watchers returns the clients that have watches.
+// Watchers returns the clients that have watches, highest-ranked first.
 func (m *Memory) Watchers() (list []Watcher) {
 	for _, c := range m.srv.clients.all() {
 		if h := c.watches.Holding(); h.Bytes > 0 {
@@ -73,14 +74,14 @@ func (m *Memory) Watchers() (list []Watcher) {
 	return list
 }
 
-// A Host is an address of clients, and the memory of their sessions and connections.
+// A Host is a client address, and the memory of its sessions and connections.
 type Host struct {
 	Addr     string
 	Sessions int
 	MemoryUse
 }
 
-// Hosts returns the first n hosts.
+// Hosts returns the n highest-ranked hosts.
 func (m *Memory) Hosts(n int) (list []Host) {
 	use := m.Use()
 	for _, host := range m.srv.sessions.Hosts() {

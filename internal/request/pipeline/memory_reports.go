@@ -7,25 +7,25 @@ import (
 	"time"
 )
 
-// This file lets a leader know the memory of its learners' clients (docs/protocol/quorum.md#heartbeats).
+// This file tells a leader how much memory its learners' clients use (docs/protocol/quorum.md#heartbeats).
 
-// A learnerMemory is what the clients of a learner hold, as far as this server counts it.
+// A learnerMemory is the part of a learner's client memory that counts against this server's limit.
 type learnerMemory struct {
 	bytes int64
 	at    time.Duration
 }
 
-// reportLifetime is for how long a report counts. A learner repeats it at least twice a second.
+// reportLifetime is how long a report is valid. A learner repeats it at least twice a second.
 const reportLifetime = 5 * time.Second
 
-// A MemoryReport is what a learner tells its leader, in bytes. The zero value says nothing.
+// A MemoryReport is what a learner tells its leader, in bytes. The zero value means no report.
 type MemoryReport struct {
-	Clients int64 // what its own clients hold, or those of an observer
+	Clients int64 // memory of its own clients or of an observer's, whichever is larger
 	Danger  int64 // its datalimit.Policy.Danger
 }
 
-// Report returns what a learner tells its leader. The leader then refuses a leak before the tree grows into the
-// memory of those clients. Report waits for no request.
+// Report returns this learner's report. With it, the leader refuses writes before the tree grows into memory that the
+// learner's clients need. It never waits for a request.
 func (m *Memory) Report() MemoryReport {
 	policy, use := m.Policy(), m.Use()
 	most := max(use.Local(), use.Learner)
@@ -35,10 +35,10 @@ func (m *Memory) Report() MemoryReport {
 	return MemoryReport{Clients: most, Danger: policy.Danger()}
 }
 
-// Reported takes the result of a learner's Report. It waits for no request.
+// Reported stores a learner's Report. It never waits for a request.
 //
-// What fits into the memory that the learner has more than this server does not count. Otherwise the watches of a
-// large observer would make a small leader refuse every write.
+// If the learner has more memory than this server, the difference is subtracted. Otherwise the watches on a large
+// observer would make a small leader refuse every write.
 func (m *Memory) Reported(from int64, f MemoryReport) {
 	surplus := max(0, f.Danger-m.Policy().Danger())
 	bytes := max(0, f.Clients-surplus)
@@ -51,7 +51,7 @@ func (m *Memory) Reported(from int64, f MemoryReport) {
 	m.reviewReports()
 }
 
-// reviewReports forgets the learners that have fallen silent, and updates m.learner. m.mu is held.
+// reviewReports drops expired reports and updates m.learner. m.mu is held.
 func (m *Memory) reviewReports() {
 	maps.DeleteFunc(m.reports, func(_ int64, r learnerMemory) bool { return m.srv.now()-r.at > reportLifetime })
 	var most int64

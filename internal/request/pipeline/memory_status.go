@@ -14,8 +14,8 @@ type recheck = func() datalimit.Refusal
 
 func stillRefused(r *recheck) bool { return r != nil && (*r)() != datalimit.None }
 
-// MemoryStatus reports a kind as refused if its last refused request would fail again now. Usage alone cannot tell:
-// a leak stops just below its bound, and a large tree that does not grow is never refused.
+// MemoryStatus reports which kinds of request are being refused: those whose last refused request would fail again now.
+// Usage alone cannot tell, because a leak stops just below its limit, and a large tree is refused only if it grows.
 func (p *Pipeline) MemoryStatus() (s usage.MemoryStatus) {
 	m := &p.memory
 	if _, leads := p.role().(*leader); leads && stillRefused(m.refusedWrite.Load()) {
@@ -31,7 +31,7 @@ func (p *Pipeline) MemoryStatus() (s usage.MemoryStatus) {
 	return s
 }
 
-// AllowsWrite is Allows for a write that adds more.
+// AllowsWrite is Allows for a write that would grow the tree by more.
 func (m *Memory) AllowsWrite(why datalimit.Refusal, path string, more datalimit.Size) bool {
 	if m.Allows(why, path) {
 		return true

@@ -14,9 +14,9 @@ import (
 	"paddock/proto"
 )
 
-// This file updates the meters. It reads the clock for a batch, never for each write.
+// This file updates the metrics. It reads the clock once per batch, never per write.
 
-// Meters returns the server's instruments.
+// Meters returns the server's metrics.
 func (p *Pipeline) Meters() *meter.Set { return p.opt.Meters }
 
 // Proposals returns how many transactions this server has proposed, and how many of these
@@ -44,13 +44,14 @@ func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 	}
 }
 
-// measureQueue records the queue that a read is about to join.
+// measureQueue records the length of the queue that a read is about to join.
 func (p *Pipeline) measureQueue(c *Client) {
 	m := &p.opt.Meters.Reads
 	m.SessionQueue.Add(int(c.queue.length.Load()) + 1)
 	m.SessionReads.Add(int(c.queue.reads.Load()) + 1)
 }
 
+// measureSubmitted timestamps the requests, and records how long the writes waited to be submitted.
 func (p *Pipeline) measureSubmitted(list []*queuedRequest) {
 	now, waited := p.now(), meter.Run{To: &p.opt.Meters.Writes.Queue}
 	for _, r := range list {
@@ -95,8 +96,8 @@ func (p *Pipeline) measureChange(t *proto.Txn) {
 	}
 }
 
-// measureCommit records a batch whose replies have just been written. The arguments are the
-// times at which Commit asked for the tree's lock, got it, and released it.
+// measureCommit records a batch whose responses have just been flushed. The arguments are the times at which Commit
+// requested the tree's lock, acquired it and released it.
 func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	a, m, now := &p.applying, &p.opt.Meters.Writes, p.now()
 	local := p.measureCompleted(began, now)
@@ -117,7 +118,7 @@ func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	a.viewer.dequeued = 0
 }
 
-// recordBurst notes the times of a write while it is in the processor's cache.
+// recordBurst saves the timestamps of a completed write for measureCompleted, while the request is in the CPU cache.
 func (a *applyState) recordBurst(r *queuedRequest) {
 	if r.client == nil {
 		return
@@ -129,7 +130,7 @@ func (a *applyState) recordBurst(r *queuedRequest) {
 	}
 }
 
-// measureCompleted records the batch's writes of this server's clients, and returns their number.
+// measureCompleted records the latencies of the batch's writes by this server's clients, and returns their number.
 func (p *Pipeline) measureCompleted(committed, now time.Duration) (n int) {
 	a, m := &p.applying, &p.opt.Meters.Writes
 	for _, b := range a.bursts {

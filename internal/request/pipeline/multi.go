@@ -12,14 +12,18 @@ import (
 	"paddock/proto"
 )
 
-// errWriteInRead is a case of ErrMarshalling that Apache's server answers with a stray end of list.
+// errWriteInRead is the ErrMarshalling of a multiRead that holds writes. Apache ZooKeeper adds an end-of-list marker to
+// that response.
 const errWriteInRead proto.Code = -1006
 
-// A step would escape to the heap, because its row decodes it.
+// stepPool avoids an allocation: a step escapes to the heap, because it is decoded through a function value.
 var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 
-// eachStep calls yield for each step of a multi, or of a multiRead if reads is set. yield must
-// not keep the pointer. After an error the steps that were yielded are void.
+// eachStep decodes a multi, or a multiRead if reads is set, and calls yield for each step. find looks up an opcode.
+// yield must not keep the step. After an error, the caller must discard the steps yielded so far.
+//
+// To return the same errors as Apache ZooKeeper, the first step decides whether all steps must be reads or writes
+// (firstReads). Only at the end is that compared with reads.
 func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation, yield func(*operation, *prepare.Step)) proto.Code {
 	s, firstReads := stepPool.Get().(*prepare.Step), reads
 	defer stepPool.Put(s)

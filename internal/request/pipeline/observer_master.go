@@ -7,15 +7,13 @@ import (
 	"paddock/proto"
 )
 
-// A follower may stand between observers and the leader
-// (docs/protocol/quorum.md#observer-masters). The leader then takes the observers'
-// sessions for the follower's own. So the follower must keep a session from being used
-// through two servers at once, as the leader does among its learners. It records the
+// This file is used by an observer master: a follower that relays between observers and the leader
+// (docs/protocol/quorum.md#observer-masters). The leader sees the observers' sessions as the follower's own. So the
+// follower itself must keep a session from being used through two servers at once, and does that by recording the
 // observer as the session's owner.
 
-// Relay calls pass to forward a request of the observer from. It does not if the request
-// is late, because its session has moved. A sync always passes: it does no harm, and the
-// observer counts the answers.
+// Relay calls pass to forward a request of the observer from. If the session has moved to another server, it reports
+// late instead. A sync is always forwarded: it is harmless, and the observer matches responses to syncs by their order.
 func (p *Pipeline) Relay(from, session int64, op proto.OpCode, pass func()) (late bool) {
 	p.asLearner(func(*learner) {
 		s := p.sessions.Get(session)
@@ -43,10 +41,10 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 	})
 }
 
-// changeRelay is called when an observer joins the same epoch again. Its earlier master may still
-// forward a write, and the present one may know another owner of a session. So global sessions
-// must resume, which names their owner. A local session has none, and ends if a write of it is
-// adrift. p.mu is held.
+// changeRelay is called when this observer rejoins the same epoch, before or after using an observer master. The old
+// master may still forward a write, and the new one may have another owner recorded for a session. So clients of global
+// sessions must reconnect, which sets the owner. A local session has no recorded owner, so it is ended if one of its
+// forwarded writes has an unknown outcome (Adrift). p.mu is held.
 func (p *Pipeline) changeRelay() {
 	for _, c := range p.clients.all() {
 		if _, forwarded := c.queue.pendingWrite(); forwarded || !c.session.Local() {

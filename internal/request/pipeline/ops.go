@@ -12,64 +12,64 @@ import (
 	"paddock/proto"
 )
 
-// operation is all that the server knows of one opcode. Package proto has its records and its
-// long name. TestRows says which fields a row needs.
+// operation is an entry of the dispatch table: everything that the server knows about one opcode. Package proto has its
+// records and its long name. TestRows checks which fields an entry needs.
 type operation struct {
-	short string // its name in the answer to cons
+	short string // its name in the output of the four-letter word cons
 	kind  kind
 	cost  cost
 	paths paths
 
-	query query.Func // of a read, unless it is one of Keeper's: see keeper_reads.go
+	query query.Func // serves a read; nil for Keeper's reads (keeper_reads.go)
 
-	// Of a write.
-	decode  func(*prepare.Step, *jute.Coder) // nil if it has no record
-	prepare prepare.Func
-	apply   txnApplier
-	audit   string // its name in the audit log, or unaudited
+	// The three stages of a write.
+	decode  func(*prepare.Step, *jute.Coder) // on the reader; nil if the request has no body
+	prepare prepare.Func                     // on the leader: validates it and builds the transaction
+	apply   txnApplier                       // on the applier: changes the tree and encodes the response
+	audit   string                           // its name in the audit log, or unaudited
 
-	step func(*prepare.Step, *jute.Coder) // decodes it within a multi or multiRead; nil if it is allowed in neither
-	part *query.Part                      // answers it within a multiRead; nil if it belongs into a multi
+	step func(*prepare.Step, *jute.Coder) // decodes it as a step of a multi or multiRead; nil if not allowed there
+	part *query.Part                      // serves it as a step of a multiRead; nil if it belongs in a multi
 
-	feature proto.Features // the flag that advertises it, if it is one of Keeper's: see keeper.go
-	member  *query.Member  // answers it within a multiRead in Keeper's form
+	feature proto.Features // the flag that advertises one of Keeper's operations (keeper.go)
+	member  *query.Member  // serves it as a member of Keeper's multiRead
 }
 
 type kind uint8
 
 const (
 	kindUnknown    kind = iota // ends the connection
-	kindRead                   // answered from the tree
-	kindPing                   // a read that is also answered during an election
+	kindRead                   // served from the tree
+	kindPing                   // a read that is also served during an election
 	kindSync                   // a read that first waits for the leader
-	kindSetWatches             // a read that may send events before its reply
+	kindSetWatches             // a read that may send events before its response
 	kindWrite                  // becomes a transaction
 	kindAuth                   // changes the client's identities at once
-	kindSASL                   // likewise
-	kindLeave                  // ends a local session
+	kindSASL                   // like kindAuth
+	kindLeave                  // closes a local session, without a transaction
 )
 
 type cost uint8
 
 const (
 	usual cost = iota
-	light      // so short that the applier answers it with the write before it
-	slow       // may take long, however short the request is
+	light      // cheap enough for the applier to serve right after the preceding write
+	slow       // may take long, even if the request is short
 )
 
-// paths says where a request's record has the paths that it names.
+// paths says where the paths are in a request body.
 type paths uint8
 
 const (
-	noPath   paths = iota + 1 // nowhere, or only in lists of watches
-	named                     // at its beginning
-	lookedUp                  // likewise, and the time that it takes depends on that znode
+	noPath   paths = iota + 1 // it has none, or only lists of watches
+	named                     // at the start
+	lookedUp                  // at the start, and that znode is looked up and determines the cost
 	inSteps                   // one in each step
 )
 
 const unaudited = "-"
 
-// operations has a row for each operation that a client may send.
+// operations is the dispatch table for the opcodes that a client may send.
 var operations = map[proto.OpCode]*operation{
 	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light, member: query.ExistsMember},
 	proto.OpGetACL:               {short: "GETA", kind: kindRead, paths: lookedUp, query: query.ACL, cost: light},
@@ -115,7 +115,7 @@ var operations = map[proto.OpCode]*operation{
 		decode: prepare.DecodeReconfig, prepare: prepare.Reconfig, apply: singleApplier(appendNode)},
 	proto.OpCloseSession: {short: "CLOS", kind: kindWrite, paths: noPath, audit: unaudited, // auditTxn records its znodes
 		prepare: prepare.CloseSession, apply: noRecord},
-	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // it changes nothing, and is only a step
+	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // only valid in a multi
 		step: prepare.DecodeDelete, prepare: prepare.Check, apply: noRecord},
 
 	proto.OpFilteredList:  {feature: proto.FeatureFilteredList, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.FilteredMember},
@@ -133,7 +133,7 @@ var operations = map[proto.OpCode]*operation{
 		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, apply: noReply},
 }
 
-// No opcode of a client selects these rows.
+// These entries are not selected by a client's opcode.
 var (
 	createSession = &operation{short: "SESS", kind: kindWrite, paths: noPath, audit: unaudited, // it changes no znode
 		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, apply: noRecord}
@@ -141,12 +141,12 @@ var (
 	unknown      = &operation{short: "NA"}
 )
 
-// byCode is operations as a slice, since a map would slow down each request.
+// byCode is operations as a slice, because a map lookup would slow down every request.
 var byCode []*operation
 
 const lowestCode = proto.OpCloseSession
 
-// An initializer would refer to itself, through the row of multi.
+// byCode cannot have an initializer, because the entry for multi refers back to it through lookup.
 func init() { byCode = index(operations) }
 
 func index(rows map[proto.OpCode]*operation) []*operation {
@@ -157,7 +157,7 @@ func index(rows map[proto.OpCode]*operation) []*operation {
 	return list
 }
 
-// lookup returns the row of an opcode that a client has sent, as Apache's server has it.
+// lookup returns the entry for a client's opcode, treating Keeper's opcodes as unknown.
 func lookup(op proto.OpCode) *operation {
 	if op >= proto.OpFilteredList {
 		return unknown
@@ -165,7 +165,7 @@ func lookup(op proto.OpCode) *operation {
 	return lookupKeeper(op)
 }
 
-// lookupKeeper is lookup with Keeper's operations.
+// lookupKeeper is like lookup, but includes Keeper's operations.
 func lookupKeeper(op proto.OpCode) *operation {
 	if i := uint(op - lowestCode); i < uint(len(byCode)) {
 		return byCode[i]
@@ -173,7 +173,7 @@ func lookupKeeper(op proto.OpCode) *operation {
 	return unknown
 }
 
-// lookupAny is lookupKeeper for an opcode that may also be a server's.
+// lookupAny is like lookupKeeper, but includes createSession, which only servers send.
 func lookupAny(op proto.OpCode) *operation {
 	if op == proto.OpCreateSession {
 		return createSession
@@ -181,7 +181,7 @@ func lookupAny(op proto.OpCode) *operation {
 	return lookupKeeper(op)
 }
 
-// ShortName returns the name of an operation in the answer to cons.
+// ShortName returns the name of an operation in the output of cons.
 func ShortName(op proto.OpCode) string { return lookupAny(op).short }
 
 // slowBytes is the size above which any request may take long.

@@ -11,11 +11,10 @@ import (
 	"paddock/proto"
 )
 
-// The functions of this file prefetch the znodes of requests that come together, so that their
-// lookups wait for memory together and not one after the other.
+// This file prefetches (warms) the znodes of a batch of requests, so that their CPU cache misses overlap.
 
-// warmFrom is the number of znodes from which reads find too few of them in a processor's cache.
-// Writes use so much other memory that they gain in a smaller tree too.
+// warmFrom is the tree size, in znodes, from which prefetching pays off for reads. Writes are always prefetched,
+// because their other work evicts the tree from the cache.
 const warmFrom = 50_000
 
 // warm prefetches the znodes of the reads among the next tree.WarmMost frames.
@@ -54,8 +53,8 @@ func warmWrites(v tree.View, batch []*queuedRequest) {
 	w.Flush()
 }
 
-// warmChanges prefetches the znodes of other servers' transactions that are about to be applied. Those
-// of this server's own were fetched for the preparer a moment ago.
+// warmChanges prefetches the znodes of transactions that are about to be applied. It skips this server's own proposals,
+// whose znodes the preparer has just read.
 func warmChanges(v tree.View, items []committedTxn) {
 	w := v.Warmer()
 	for i := range items {

@@ -10,20 +10,20 @@ import (
 	"paddock/proto"
 )
 
-// proposalTable lets the applier find the request that a transaction answers, where no client's
-// queue can: by zxid, or by the id of a new session. Its lock is taken last.
+// proposalTable lets the applier find the request behind a transaction: by zxid if this server proposed it, and by
+// session id for a createSession. Its lock is a leaf lock.
 type proposalTable struct {
 	mu       sync.Mutex
-	proposed []*queuedRequest // by this server, in zxid order
-	added    int64            // proposals since the start
-	lost     []*queuedRequest // proposed, and never to be committed
-	// creating holds the createSession requests of this server by session. That of a
-	// handshake has a client. That of a local session's upgrade has none.
+	proposed []*queuedRequest // this server's uncommitted proposals, in zxid order
+	added    int64            // number of proposals since the start
+	lost     []*queuedRequest // proposals that will never be committed
+	// creating holds this server's unfinished createSession requests, by session id. A handshake's request has a
+	// client; one that upgrades a local session has none.
 	creating map[int64]*queuedRequest
 }
 
-// add records proposals. Those after last, the end of the epoch, are lost: the next epoch
-// has other transactions with their zxids.
+// add records proposals. last is the last zxid of the epoch. Proposals beyond it are lost, because the next epoch uses
+// their zxids for other transactions.
 func (t *proposalTable) add(list []*queuedRequest, last proto.Zxid) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -37,8 +37,8 @@ func (t *proposalTable) add(list []*queuedRequest, last proto.Zxid) {
 	}
 }
 
-// take removes the proposal with zxid z and returns it, or nil. Older ones are lost,
-// because z is of a later epoch.
+// take removes and returns the proposal with zxid z, or nil. Any earlier proposal is lost: commits arrive in order, so
+// it was skipped by an epoch change.
 func (t *proposalTable) take(z proto.Zxid) *queuedRequest {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -68,21 +68,21 @@ func (t *proposalTable) addCreateSession(r *queuedRequest) {
 	t.creating[r.write.Session] = r
 }
 
-// takeCreateSession removes and returns the createSession that a transaction of that session
-// and type answers, or nil.
+// takeCreateSession removes and returns the createSession request that a transaction with this session and type
+// completes, or nil.
 func (t *proposalTable) takeCreateSession(session int64, typ proto.OpCode) *queuedRequest {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.creating[session]
-	if r == nil || r.client == nil && typ != proto.OpCreateSession { // an earlier write of a local session failed
+	if r == nil || r.client == nil && typ != proto.OpCreateSession { // not the upgrade, but an earlier write that failed
 		return nil
 	}
 	delete(t.creating, session)
 	return r
 }
 
-// createSessions returns the createSession requests for which match reports true, ordered by
-// session. It removes them if remove is set.
+// createSessions returns the createSession requests that satisfy match, ordered by session id. It also removes them if
+// remove is set.
 func (t *proposalTable) createSessions(remove bool, match func(*queuedRequest) bool) (list []*queuedRequest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -12,34 +12,34 @@ import (
 	"paddock/proto"
 )
 
-// A client's queue holds its unanswered requests in order. A read in it is answered
-// after the writes before it are applied and before any write behind it is. So it sees
-// exactly the writes that its session sent earlier. Two goroutines answer such reads:
+// This file keeps each client's requests in order. The request queue holds its writes and syncs, and the reads that
+// arrived behind them. A queued read is served after the writes before it are applied, and before any write behind it
+// is. So it sees exactly the writes that its session sent earlier. Two goroutines serve queued reads:
 //
-//   - the applier, before and just after it applies a write of the client;
-//   - drain, which runs while there are reads at the head.
+//   - the applier, just before and just after it applies one of the client's writes;
+//   - drain, which runs while there are reads at the head of the queue.
 //
-// Both hold the tree's lock from taking a read to answering it. Locks are taken in the
-// order tree, request queue, reply queue.
+// Both hold the tree's lock from dequeuing a read until its response is queued. The lock order is tree, request queue,
+// reply queue.
 
 const (
-	// readsQueued is how many reads a client may queue before its reader waits. It bounds
-	// what the applier answers before one write.
+	// readsQueued is the number of reads that a client may queue before its reader waits. It bounds the reads that the
+	// applier must serve before one write.
 	readsQueued = 32
-	// readsWithWrite is how many light reads the applier answers after a write. That is
-	// cheaper than starting a goroutine, and saves a write to the socket.
+	// readsWithWrite is the number of light reads that the applier serves after a write. That is cheaper than starting
+	// a goroutine, and saves a write to the socket.
 	readsWithWrite = 4
 )
 
-// requestQueue is a client's queue. The counts change under mu, and may be read without it.
+// requestQueue is a client's queue. The atomic counters are written under mu, and may be read without it.
 type requestQueue struct {
 	mu         sync.Mutex
 	head, tail *queuedRequest
 	length     atomic.Int32
-	reads      atomic.Int32 // requests that are not pending
-	writeBytes atomic.Int64 // of the writes and syncs, including refused ones
-	draining   bool         // a goroutine answers the reads at the head
-	shrunk     sync.Cond
+	reads      atomic.Int32 // requests for which needsNoCommit is true
+	writeBytes atomic.Int64 // size of the writes and syncs, including refused ones
+	draining   bool         // drain is running
+	shrunk     sync.Cond    // wakes the client's reader; see waitWhile
 }
 
 // push appends a request. q.mu is held.
@@ -59,8 +59,8 @@ func (q *requestQueue) push(r *queuedRequest) {
 	}
 }
 
-// pop removes the head. Its reply must be queued already, because a reader that finds the
-// queue empty answers at once. q.mu is held.
+// pop removes the head. Its response must already be queued, because a reader that finds the queue empty responds
+// directly. q.mu is held.
 func (q *requestQueue) pop() {
 	if q.head.client != nil {
 		q.writeBytes.Add(-int64(q.head.size()))
@@ -86,8 +86,8 @@ func (q *requestQueue) clear() {
 	q.shrunk.Signal()
 }
 
-// full reports whether a write or a sync must wait. The next write of any other client is behind the
-// queue's bytes in the log. The reads count too, because a write that the role refuses becomes one.
+// full reports whether a write or a sync must wait. Bytes are limited because other clients' writes wait behind them in
+// the log. Reads are checked too, because a write that the role refuses is queued like a read.
 func (q *requestQueue) full(maxBytes int64) bool {
 	tooManyBytes := maxBytes > 0 && q.writeBytes.Load() > maxBytes
 	return tooManyBytes || q.reads.Load() > readsQueued
@@ -102,8 +102,8 @@ func (q *requestQueue) firstWrite() *queuedRequest {
 	return r
 }
 
-// pendingWrite reports whether the client has a write that waits for its transaction,
-// and whether the oldest one was forwarded.
+// pendingWrite reports whether the client has a write that waits for its transaction, and whether the oldest such write
+// was forwarded.
 func (q *requestQueue) pendingWrite() (has, forwarded bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -111,7 +111,7 @@ func (q *requestQueue) pendingWrite() (has, forwarded bool) {
 	return r != nil, r != nil && r.sent
 }
 
-// stuck reports whether the oldest request has waited for the leader or the disk since before.
+// stuck reports whether the oldest request arrived earlier than before, and still waits for the leader or the disk.
 func (q *requestQueue) stuck(before time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -129,7 +129,8 @@ func (c *Client) enqueue(r *queuedRequest) (reads int) {
 	return int(c.queue.reads.Load())
 }
 
-// waitWhile blocks the client's reader while full, which runs under c.queue.mu, reports true.
+// waitWhile blocks the client's reader while full reports true. full runs under c.queue.mu. If the pipeline stops,
+// waitWhile sets reader.gone and returns.
 func (c *Client) waitWhile(full func() bool) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
@@ -144,7 +145,7 @@ func (c *Client) waitWhile(full func() bool) {
 	}
 }
 
-// stopWaiting ends all waits for requests in flight, now and later. The pipeline is closed.
+// stopWaiting wakes every reader that waits for requests in flight, and prevents further waits. closed must be set.
 func (s *shared) stopWaiting() {
 	s.stopped.Store(true)
 	s.admission.wakeAll()
@@ -158,7 +159,7 @@ func (s *shared) stopWaiting() {
 	}
 }
 
-// clearQueue drops all requests without an answer.
+// clearQueue drops all queued requests without responding to them.
 func (c *Client) clearQueue() {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
@@ -166,7 +167,7 @@ func (c *Client) clearQueue() {
 		if r.isWrite() { // it may still be committed
 			c.auditUnapplied(&r.request, audit.Invoked)
 			if r.sent {
-				c.session.Adrift.Store(true)
+				c.session.Adrift.Store(true) // a forwarded write of the session has an unknown outcome
 			}
 		}
 		c.logSlowDropped(r)
@@ -176,14 +177,14 @@ func (c *Client) clearQueue() {
 	c.queue.clear()
 }
 
-// drop disconnects the client and drops its requests. Pipeline.mu is held, so no later
-// write of the client is proposed or forwarded.
+// drop disconnects the client and drops its queued requests. Pipeline.mu is held, so no later write of the client can
+// be proposed or forwarded.
 func (c *Client) drop(why string) {
 	c.abort(why)
 	c.clearQueue()
 }
 
-// synced records that the leader has answered the sync r.
+// synced records that the leader has confirmed the sync r.
 func (c *Client) synced(r *queuedRequest) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
@@ -200,13 +201,13 @@ func (c *Client) syncToRead(r *queuedRequest) {
 	c.srv.admission.uncount(r)
 }
 
-// headIsReady reports whether the head can be answered now. c.queue.mu is held.
+// headIsReady reports whether the head of the queue can be served now. c.queue.mu is held.
 func (c *Client) headIsReady() bool {
 	return c.queue.head != nil && !c.queue.head.pending && !c.srv.paused.Load()
 }
 
-// serveHead calls answer for the read at the head, and removes the read unless it needs
-// memory. c.queue.mu is held and v is pinned.
+// serveHead serves the read at the head of the queue, and removes it unless it must wait for memory. c.queue.mu is held
+// and v is pinned.
 func (c *Client) serveHead(v *viewer, work *deferredWork) {
 	r := c.queue.head
 	if !c.detached.Load() {
@@ -219,7 +220,7 @@ func (c *Client) serveHead(v *viewer, work *deferredWork) {
 	}
 }
 
-// startDrain starts drain if it has work. c.queue.mu is held.
+// startDrain starts drain if the head is ready and drain is not running. c.queue.mu is held.
 func (c *Client) startDrain() {
 	if !c.queue.draining && c.headIsReady() {
 		c.queue.draining = true
@@ -227,7 +228,8 @@ func (c *Client) startDrain() {
 	}
 }
 
-// drain answers the reads at the head of the queue.
+// drain serves the reads at the head of the queue, on its own goroutine. Each iteration serves as many as it can from
+// one view, and then releases the locks to do the deferred work and to wait for the client or for memory.
 func (c *Client) drain() {
 	var v viewer
 	for work := (deferredWork{}); ; {
@@ -255,16 +257,16 @@ func (c *Client) drain() {
 		}
 		c.out.WaitRoom()
 		if !work.reserve(c) {
-			c.detached.Store(true)
+			c.detached.Store(true) // the next iteration discards the remaining reads
 			c.abort("")
 		}
 	}
 }
 
-// serveHeadOnApplier is serveHead for the applier, which leaves long work to another
-// goroutine. It reports whether the read is answered.
+// serveHeadOnApplier is serveHead for the applier, which must not block: a long response is built on another goroutine.
+// It reports false, and leaves the read queued, if a large response needs more than memory bytes.
 func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
-	work := deferredWork{reserved: memory} // not of the budget, so there is nothing to release
+	work := deferredWork{reserved: memory} // only an allowance: nothing was reserved, so finish is not called
 	c.serveHead(v, &work)
 	if build := work.build; build != nil {
 		c.srv.opt.Scheduler.Go(func() {
@@ -275,22 +277,21 @@ func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
 	return work.needs == 0
 }
 
-// serveReadsBefore answers the reads before the write r, which the applier applies next.
+// serveReadsBefore serves the reads queued ahead of the write r, which the applier is about to apply.
 func (c *Client) serveReadsBefore(r *queuedRequest, v *viewer) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	for !r.dropped && !c.queue.head.isWrite() {
 		if c.queue.head.pending {
-			// A write behind this sync is committed, and so is all that its leader
-			// proposed before.
+			// A later write has been committed, and with it everything that was proposed before this sync.
 			c.syncToRead(c.queue.head)
 		}
 		c.serveHeadOnApplier(v, math.MaxInt64) // the applier cannot wait for memory
 	}
 }
 
-// complete answers the write r, which the applier has just applied. It reports false if
-// r was dropped.
+// complete responds to the write r, which the applier has just applied, and removes it from the queue. It reports false
+// if r had been dropped.
 func (c *Client) complete(r *queuedRequest, v *viewer, z proto.Zxid, code proto.Code, record []byte, now time.Duration) bool {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()

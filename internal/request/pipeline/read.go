@@ -16,26 +16,28 @@ import (
 	"paddock/proto"
 )
 
-// viewer lets a run of reads share one view of the tree, and so one use of its lock.
+// viewer lets consecutive reads share one view of the tree, and so one acquisition of its read lock. One goroutine owns
+// each viewer: a Reader's, the applier or Client.drain.
 type viewer struct {
 	query.Read
 	open     bool
-	pinned   bool // the view stays open until its owner closes it
-	cost     int  // of the reads in this view
-	dequeued int  // reads taken from request queues
+	pinned   bool // serves queued reads: close does nothing, and the owner closes the view
+	cost     int  // reads served from this view; see readsPerView
+	dequeued int  // reads taken from request queues, for the metrics
 
-	// When the view was opened. Nothing waits inside a view, so this is the time of its answers too.
+	// opened is when the view was opened. Nothing blocks inside a view, so it also serves as the response time.
 	opened time.Duration
 
-	// The answers since the last call of report.
-	received     time.Duration // of all their requests
+	// Metrics that report has not recorded yet.
+	received     time.Duration // when these reads arrived
 	reads, bytes int
 }
 
-// A view is closed after so many reads, to let the applier in. Each slowBytes of a reply
-// count as one more read.
+// readsPerView is the number of reads after which a view is reopened, to let the applier take the write lock. Every
+// slowBytes of a response count as one more read.
 const readsPerView = 64
 
+// enter returns the view for one more read, and opens it if necessary.
 func (v *viewer) enter(c *Client) tree.View {
 	if v.cost >= readsPerView {
 		v.close()
@@ -56,7 +58,7 @@ func (v *viewer) close() {
 	}
 }
 
-// countRead notes an answered read for report.
+// countRead adds a served read to the metrics that report records.
 func (v *viewer) countRead(srv *shared, req *request) {
 	if req.received != v.received {
 		v.reportLatency(srv)
@@ -65,7 +67,7 @@ func (v *viewer) countRead(srv *shared, req *request) {
 	v.reads++
 }
 
-// report passes the answers to the meters. Reads that arrived together share its cost.
+// report records the accumulated metrics. Reads that arrived together are recorded in one update.
 func (v *viewer) report(srv *shared) {
 	v.reportLatency(srv)
 	v.Traffic.Flush()
@@ -82,6 +84,7 @@ func (v *viewer) reportLatency(srv *shared) {
 	}
 }
 
+// latencies returns the metric for this viewer's reads: those that waited in a queue, or those served directly.
 func (v *viewer) latencies(srv *shared) *meter.Distribution {
 	if v.pinned {
 		return &srv.opt.Meters.Reads.Queued
@@ -89,8 +92,8 @@ func (v *viewer) latencies(srv *shared) *meter.Distribution {
 	return &srv.opt.Meters.Reads.Direct
 }
 
-// countResponse counts a reply of so many bytes, for the meters and for top. v is nil, or the viewer that
-// has answered the read and reports it later.
+// countResponse records a response of the given size for the metrics, the rate limits and paddock top. v is the viewer
+// that served the read and will report it, or nil.
 func (c *Client) countResponse(v *viewer, req *request, bytes int) {
 	nth := 0
 	if v == nil {
@@ -109,26 +112,34 @@ func (c *Client) countResponse(v *viewer, req *request, bytes int) {
 	}
 }
 
-// send queues the reply to a call.
+// send queues the response to req. record is the encoded body.
 func (c *Client) send(req *request, z proto.Zxid, code proto.Code, record []byte, now time.Duration) {
 	c.countResponse(nil, req, reply.HeaderLen+len(record))
 	if code == proto.OK { // Apache counts neither failed writes nor rejected requests
 		c.countOp(req.op)
 	}
-	if req.operation.kind != kindWrite || req.refusal != proto.OK { // the applier logs a write when it has sent the reply
+	if req.operation.kind != kindWrite || req.refusal != proto.OK { // logSlowWrites handles the other writes
 		c.logSlowRead(req, responseInfo{code, reply.HeaderLen + len(record)}, now, now)
 	}
 	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: req.xid, Op: req.op, Zxid: z, Code: code, Received: req.received, Sent: now})
 }
 
-// A deferredWork is what answer leaves for its caller to do without a view or a lock.
+// deferredWork is what serveRead leaves for its caller to do after releasing the view and all locks. It is a struct,
+// and not a result type, so that reads allocate nothing. There are three outcomes:
+//
+//	needs > 0     No response is queued. Reserve that much memory, and call serveRead again.
+//	build != nil  The response has a slot in the reply queue. Call build to fill it.
+//	neither       The read is done.
+//
+// Reader.respondNow and Client.drain reserve and build on their own goroutine. The applier must not block, so
+// serveHeadOnApplier reserves nothing and builds on a new goroutine.
 type deferredWork struct {
-	build    func() // builds a reply that takes long
-	needs    int64  // bytes of the budget that an unanswered call needs for its next try
-	reserved int64  // bytes that it has
+	build    func()
+	needs    int64 // bytes
+	reserved int64 // bytes that the response may use; finish returns them to the response budget
 }
 
-// finish builds the reply, if that is left, and ends the reservation.
+// finish builds the deferred response, if any, and releases the reservation.
 func (work *deferredWork) finish(c *Client) {
 	if work.build != nil {
 		work.build()
@@ -137,9 +148,8 @@ func (work *deferredWork) finish(c *Client) {
 	work.build, work.reserved = nil, 0
 }
 
-// serveRead answers a call that needs no transaction. The reply has its place in the queue
-// before the view closes, so no event of a watch that the call sets can overtake it.
-// If the reply is large and takes more than is reserved, answer only sets rest.needs.
+// serveRead serves a read, or sends the error of a refused request. See deferredWork for the outcomes. The response
+// gets its position in the reply queue while the view is open, so it precedes the events of any watch that it sets.
 func (c *Client) serveRead(v *viewer, req *request, work *deferredWork) {
 	srv := c.srv
 	h := reply.Header{Xid: req.xid, Op: req.op, Zxid: v.enter(c).Zxid(), Received: req.received, Sent: req.received}
@@ -160,7 +170,7 @@ func (c *Client) serveRead(v *viewer, req *request, work *deferredWork) {
 	if code == query.ErrMemory || code == query.ErrLong {
 		c.out.Cancel()
 		switch {
-		case c.out.Closed(): // the reply would be dropped
+		case c.out.Closed(): // the response would be discarded
 		case code == query.ErrMemory:
 			work.needs = v.Size
 		default:
@@ -179,15 +189,15 @@ func (c *Client) serveRead(v *viewer, req *request, work *deferredWork) {
 
 const whyReplaced = "the server's data was replaced during a long read"
 
-// beginLongRead takes a long view of the tree and a place in the queue for a long read. The
-// reply shows the tree as it is now, while writes go on.
+// beginLongRead takes a snapshot view of the tree and a slot in the reply queue, and returns the function that builds
+// the response. The response shows the tree as it is now, even though writes continue.
 func (c *Client) beginLongRead(v *viewer, req request, h reply.Header) func() {
 	slot, longView, build, size, latencies := c.out.Hold(), v.View.LongView(), v.Build, v.Size, v.latencies(c.srv)
 	began, shared := v.opened, v.Shared
-	req.body = bytes.Clone(req.body) // for top and the log; the caller reuses its own
+	req.body = bytes.Clone(req.body) // for top and the slow log; the caller reuses its buffer
 	return func() {
 		defer longView.Close()
-		req, h := req, h // so that they take no allocations of their own
+		req, h := req, h // local copies avoid two heap allocations
 		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)-len(shared)))
 		if !ok {
 			c.out.Discard()
@@ -204,6 +214,8 @@ func (c *Client) beginLongRead(v *viewer, req request, h reply.Header) func() {
 	}
 }
 
+// respondWithoutBody handles a request whose response is only a header: a refused request, a setWatches, the close of a
+// local session or an unknown opcode.
 func (c *Client) respondWithoutBody(v *viewer, req *request) {
 	code := req.refusal
 	switch {
@@ -214,7 +226,7 @@ func (c *Client) respondWithoutBody(v *viewer, req *request) {
 		}
 	case req.operation.kind == kindSetWatches:
 		code = c.setWatches(v, req)
-		if code == proto.ErrQuotaExceeded { // no client reads this answer, so it would miss its events in silence
+		if code == proto.ErrQuotaExceeded { // clients ignore this error, and would silently miss events
 			c.abort(whyNoWatches)
 			return
 		}
@@ -229,10 +241,10 @@ func (c *Client) respondWithoutBody(v *viewer, req *request) {
 	c.send(req, v.View.Zxid(), code, nil, c.srv.now())
 }
 
-// setWatches sets the watches of a setWatches, and queues the events that they missed.
+// setWatches restores a reconnected client's watches, and queues the events that it has missed.
 func (c *Client) setWatches(v *viewer, req *request) proto.Code {
 	list := proto.SetWatches{WithPersistent: req.op == proto.OpSetWatches2}
-	v.close() // the list may be long
+	v.close() // decoding a long list must not delay the applier
 	d := jute.Decoder(req.body)
 	d.Limit(v.MaxRecord)
 	list.Fields(&d)
@@ -249,7 +261,7 @@ func (c *Client) setWatches(v *viewer, req *request) proto.Code {
 	})
 }
 
-// sendMissed queues the event of a change from before its watch was set. It encodes the event into buf, and returns that.
+// sendMissed queues an event for a change that happened before the watch was set. It returns buf for reuse.
 func (c *Client) sendMissed(buf []byte, e proto.EventType, path string) []byte {
 	event := reply.AppendEvent(buf, e, -1, path)
 	c.srv.opt.Meters.Watches.Bytes.Add(int64(len(event)))
@@ -266,10 +278,10 @@ func (s *shared) endLocal(local *session.Session) {
 	}
 }
 
-// stalledAfter is the least time for which a client may stop reading while others wait for its memory.
+// stalledAfter is the minimum time that a client may stop reading while others wait for response memory.
 const stalledAfter = 3 * time.Second
 
-// reserve waits for what the call needs. It reports false if the reply is no longer wanted.
+// reserve blocks until work.needs bytes are reserved. It reports false if the response is no longer wanted.
 func (work *deferredWork) reserve(c *Client) bool {
 	srv, since := c.srv, c.srv.now()
 	ok := work.needs == 0 || srv.budget.TryReserve(work.needs)
@@ -289,21 +301,21 @@ func (work *deferredWork) reserve(c *Client) bool {
 	return ok
 }
 
-// keepWaiting reports whether a client that waits for memory is still to be served.
+// keepWaiting reports whether a client that waits for memory is still connected, and renews its session if so.
 func (c *Client) keepWaiting() bool {
 	if c.srv.closed.Load() || c.detached.Load() || c.revoked.Load() || !c.link.Alive() {
 		return false
 	}
-	c.touchIfHeard() // its pings are not read meanwhile
+	c.touchIfHeard() // its pings are not read during the wait
 	return true
 }
 
-// sweepPeriod is the least time between two searches for stalled clients, since thousands of clients may wait.
+// sweepPeriod is the minimum time between two scans for stalled clients, because thousands of clients may be waiting.
 const sweepPeriod = 250 * time.Millisecond
 
-// disconnectStalled disconnects all clients that hold memory without reading. If it spared some, other stalled
-// clients would take the little that it frees, and a healthy one would wait for each of them in turn. A pause is
-// tolerated for as long as the waiting client's patience, unless the data is near its limit.
+// disconnectStalled disconnects every client that holds response memory and has not read for patience, or for
+// stalledAfter if the data is near its limit. It takes them all at once: otherwise other stalled clients would take the
+// freed memory, and a healthy client would wait for each in turn.
 func (s *shared) disconnectStalled(patience time.Duration) {
 	last, now := s.sweptAt.Load(), int64(s.now())
 	if now-last < int64(sweepPeriod) || !s.sweptAt.CompareAndSwap(last, now) {

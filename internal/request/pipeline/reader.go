@@ -14,14 +14,13 @@ import (
 	"paddock/proto"
 )
 
-// Worker is a goroutine that reads several connections with one Reader.
+// Worker is the goroutine that reads several connections with one Reader. Package conn implements it.
 type Worker interface {
-	// Submitted is called when the gathered writes have been proposed. Until then no other
-	// goroutine may read the connections that sent them, or their next requests could
-	// overtake these writes.
+	// Submitted is called when the batched writes have been submitted. Until then no other goroutine may read the
+	// connections that sent them, or later requests could overtake these writes.
 	Submitted()
-	// Yield is called before the Reader blocks or works for long. Another goroutine should
-	// take over the worker's other connections.
+	// Yield is called before the Reader blocks or does slow work. Another goroutine should then take over the worker's
+	// other connections.
 	Yield()
 }
 
@@ -30,16 +29,16 @@ type noWorker struct{}
 func (noWorker) Submitted() {}
 func (noWorker) Yield()     {}
 
-// Reader serves requests for one goroutine. It answers reads at once where it can. It
-// gathers writes, also of several clients, so that they are prepared together.
+// Reader serves requests on the one goroutine that owns it. It responds to reads directly where it can, and batches
+// writes, possibly of several clients, so that they are submitted together.
 type Reader struct {
 	p      *Pipeline
 	worker Worker
 	viewer viewer
-	writes []*queuedRequest
-	bytes  int // of writes
+	writes []*queuedRequest // the batch for SubmitWrites
+	bytes  int              // total size of writes
 
-	unserved []byte // the frames of this call of Serve that follow the current one
+	unserved []byte // the frames that follow the current one, during Serve
 }
 
 // NewReader returns a Reader. w is nil for a goroutine that reads only one connection.
@@ -50,9 +49,9 @@ func (p *Pipeline) NewReader(w Worker) *Reader {
 	return &Reader{p: p, worker: w}
 }
 
-// Serve serves whole frames, each with its length, of a client past its handshake. It
-// does not keep frames. The caller then flushes the client's replies, and calls Propose
-// before it waits for more.
+// Serve serves a sequence of complete, length-prefixed frames from a client that has finished its handshake. It does
+// not keep frames. The caller must then flush the client's responses, and call SubmitWrites before it waits for more
+// input.
 func (rd *Reader) Serve(c *Client, frames []byte) {
 	defer rd.endServe(c)
 	rd.p.opt.Meters.Clients.BytesReceived.Add(int64(len(frames)))
@@ -79,7 +78,7 @@ func (rd *Reader) Serve(c *Client, frames []byte) {
 		if rd.admit(c, &req) {
 			rd.dispatch(c, &req)
 		}
-		now = req.received // later, if a rule has held the request
+		now = req.received // advances if a rate limit delayed the request
 	}
 }
 
@@ -90,10 +89,11 @@ func (rd *Reader) endServe(c *Client) {
 	rd.viewer.report(&rd.p.shared)
 }
 
-// HasBatchedWrites reports whether there are writes to propose.
+// HasBatchedWrites reports whether SubmitWrites has anything to submit.
 func (rd *Reader) HasBatchedWrites() bool { return len(rd.writes) > 0 }
 
-// SubmitWrites submits the gathered writes.
+// SubmitWrites hands the batched writes to the server's role: a leader proposes them, and a learner forwards them. It
+// does not wait for the commit. With an empty batch it does nothing, so it is cheap to call.
 func (rd *Reader) SubmitWrites() {
 	if len(rd.writes) == 0 {
 		return
@@ -102,7 +102,7 @@ func (rd *Reader) SubmitWrites() {
 	rd.p.prevalidate(rd.writes, rd.writes[0].client.number)
 	if !rd.p.submit(rd.writes) {
 		for _, r := range rd.writes {
-			r.client.reader.gone = true // a reply to a later request would be out of order
+			r.client.reader.gone = true // shutting down; a response to a later request would be out of order
 		}
 	}
 	clear(rd.writes)
@@ -111,13 +111,13 @@ func (rd *Reader) SubmitWrites() {
 	rd.worker.Submitted()
 }
 
-// yield prepares for work that may take long, so that it holds up neither the applier nor other clients.
+// yield is called before slow work, so that the work delays neither the applier nor other clients.
 func (rd *Reader) yield() {
 	rd.viewer.close()
 	rd.worker.Yield()
 }
 
-// disconnect serves no more requests of the client.
+// disconnect stops serving the client and closes its connection. Its earlier writes are still submitted.
 func (rd *Reader) disconnect(c *Client, why string) {
 	rd.SubmitWrites()
 	rd.viewer.close()
@@ -125,17 +125,18 @@ func (rd *Reader) disconnect(c *Client, why string) {
 	c.link.Hangup(why)
 }
 
-// dispatch serves a request that is admitted.
+// dispatch serves an admitted request. An accepted write, or a sync in an ensemble, returns from the switch, and gets
+// its response later. Everything else, including a refused write, continues to respondInOrder.
 func (rd *Reader) dispatch(c *Client, req *request) {
 	if req.op == proto.OpCloseSession && c.session.Local() {
 		rd.SubmitWrites()
-		if c.session.Local() { // unless a write before it has upgraded the session
+		if c.session.Local() { // check again: a write in the batch may have upgraded the session
 			req.operation = leaveSession
 		}
 	}
 	kind := req.operation.kind
 	switch {
-	case req.refusal != proto.OK:
+	case req.refusal != proto.OK: // refused by a gate; respondInOrder sends the error
 	case c.readOnly && (kind == kindWrite || kind == kindSync):
 		req.refusal = proto.ErrNotReadOnly
 	case kind == kindWrite:
@@ -148,7 +149,7 @@ func (rd *Reader) dispatch(c *Client, req *request) {
 		if req.refusal == proto.OK {
 			return
 		}
-	case req.operation.isKeeperRead() && req.keeperRead == nil: // admit has closed the view
+	case req.operation.isKeeperRead() && req.keeperRead == nil: // these are slow operations, so admit has closed the view
 		req.refusal = req.decodeMembers(rd.p.opt.MaxRecord)
 	case kind == kindPing:
 		req.xid = proto.XidPing
@@ -166,7 +167,7 @@ func (rd *Reader) dispatch(c *Client, req *request) {
 	}
 }
 
-// batchWrite decodes a write and keeps it for Propose. It returns an error if it does not.
+// batchWrite decodes a write and adds it to the batch, or returns the error with which to refuse it.
 func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
 	p := rd.p
 	r := newWrite(req, c.session.ID())
@@ -174,7 +175,7 @@ func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
 	if code != proto.OK {
 		return code
 	}
-	if r.write.Keeper && !c.useKeeperOps() { // the offer has ended just now
+	if r.write.Keeper && !c.useKeeperOps() { // Keeper's operations were turned off just now
 		return proto.ErrUnimplemented
 	}
 	r.client = c
@@ -192,8 +193,8 @@ func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
 	return proto.OK
 }
 
-// submitSync submits a sync, which is pending like a write until the leader has answered. It
-// returns an error if it does not.
+// submitSync submits a sync, or returns the error with which to refuse it. Like a write, a sync blocks the client's
+// queue until the leader has confirmed it.
 func (rd *Reader) submitSync(c *Client, req *request) proto.Code {
 	d := jute.AliasDecoder(req.body)
 	d.Limit(rd.p.opt.MaxRecord)
@@ -210,12 +211,12 @@ func (rd *Reader) submitSync(c *Client, req *request) proto.Code {
 	return proto.OK
 }
 
-// overtakeAfter returns how long a write must have waited before a ping is answered ahead of it.
-// That is longer than a slow flush, and shorter than the time between two pings.
+// overtakeAfter returns how long a write must have waited before a ping's response may overtake it. That is longer than
+// a slow fsync, and shorter than the time between two pings.
 func (c *Client) overtakeAfter() time.Duration { return max(time.Second, c.timeout()/10) }
 
-// respondInOrder answers a request that needs no transaction: now if its session has nothing
-// pending, and otherwise in its turn.
+// respondInOrder responds to a request that needs no transaction. It does so at once if the client's queue is empty,
+// and otherwise queues the request. It first submits the batched writes, so that they are in the queue.
 func (rd *Reader) respondInOrder(c *Client, req *request) {
 	rd.SubmitWrites()
 	switch paused := rd.p.paused.Load(); {
@@ -223,13 +224,13 @@ func (rd *Reader) respondInOrder(c *Client, req *request) {
 	case !paused && c.queue.length.Load() == 0:
 		rd.respondNow(c, req)
 	case req.operation.kind == kindPing && (paused || c.queue.stuck(req.received-c.overtakeAfter())):
-		// Clients know this reply by its xid, so it may overtake others. Without it they would
-		// give the server up. It takes no view, because the tree may be loading.
+		// Clients recognise this response by its xid, so it may overtake others. Without it they would time out. It
+		// needs no view, which matters because the tree may be loading.
 		c.send(req, proto.Zxid(rd.p.applied.Load()), proto.OK, nil, rd.p.now())
 	default:
 		limit := readsQueued
 		if rd.isHeavy(c, req) {
-			limit = 0 // so that the applier never meets it before a write
+			limit = 0 // queue nothing behind it, so that the applier never has to serve it before a write
 		}
 		rd.viewer.close()
 		rd.p.measureQueue(c)
@@ -241,7 +242,7 @@ func (rd *Reader) respondInOrder(c *Client, req *request) {
 	}
 }
 
-// isHeavy reports whether a read may take long, or much memory.
+// isHeavy reports whether a read may need much time or memory.
 func (rd *Reader) isHeavy(c *Client, req *request) bool {
 	path := firstPath(req.body)
 	if path == nil || req.operation.paths != lookedUp || rd.p.loading.Load() {
@@ -253,7 +254,7 @@ func (rd *Reader) isHeavy(c *Client, req *request) bool {
 	return large || req.operation.slow(req.body)
 }
 
-// respondNow calls answer, and does the waiting and the long work that it asks for.
+// respondNow serves a read on the reader's goroutine, including any deferredWork.
 func (rd *Reader) respondNow(c *Client, req *request) {
 	var work deferredWork
 	for {

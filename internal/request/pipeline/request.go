@@ -14,17 +14,18 @@ import (
 	"paddock/proto"
 )
 
-// request is a request as it was received.
+// request is a request as received from a client. A read that is served at once exists only in this form, on the
+// reader's stack.
 type request struct {
 	xid        int32
 	op         proto.OpCode
 	operation  *operation
-	body       []byte   // what follows the header
-	ids        []acl.ID // of its client when it was received
+	body       []byte   // the bytes after the header; aliases the frame until the request is queued
+	ids        []acl.ID // the client's identities when the request arrived
 	received   time.Duration
-	refusal    proto.Code      // if not OK, this is the answer
-	keeperRead *keeperRead     // of one of Keeper's reads
-	ticket     *limiter.Ticket // nil unless a rule applies
+	refusal    proto.Code      // if not OK, the request is not executed and gets this error
+	keeperRead *keeperRead     // set for one of Keeper's reads
+	ticket     *limiter.Ticket // nil unless a rate limit applies
 
 	submitted time.Duration // when it joined its client's queue; 0 if it has not
 }
@@ -55,8 +56,7 @@ var (
 	readPool  = sync.Pool{New: func() any { return new(queuedRequest) }}
 )
 
-// newWrite returns a write of a session, not decoded yet. It has its own copy of the
-// body, which the transaction will point into.
+// newWrite returns an undecoded write. It copies the body, because the transaction will point into it.
 func newWrite(req *request, session int64) *queuedRequest {
 	r := writePool.Get().(*queuedRequest)
 	r.request, r.pending = *req, true
@@ -74,9 +74,9 @@ func newSession(id int64, timeoutMs int32, now time.Duration) *queuedRequest {
 	return r
 }
 
-// newRead returns a copy of a read that outlives its frame.
+// newRead returns a copy of a read or a sync that stays valid after Serve returns.
 func newRead(req *request) *queuedRequest {
-	if req.keeperRead != nil { // its reader waits for it
+	if req.keeperRead != nil { // its reader waits for it, so the frame stays valid
 		return &queuedRequest{request: *req}
 	}
 	r := readPool.Get().(*queuedRequest)
@@ -89,21 +89,21 @@ func newRead(req *request) *queuedRequest {
 // isWrite reports whether r waits for a transaction.
 func (r *queuedRequest) isWrite() bool { return r.pending && r.write != nil }
 
-// A long multi takes more time than its bytes say, and other clients' writes wait for those in flight.
-// So each step beyond freeSteps counts for stepBytes more.
+// A long multi costs more time than its size suggests, and other clients' writes wait behind it. So each step beyond
+// freeSteps adds stepBytes to its size.
 const freeSteps, stepBytes = 100, 256
 
-// decode reads the record of a write.
+// decode decodes the body of a write, and sets its weight.
 func (r *queuedRequest) decode(o *Options) proto.Code {
 	code := r.write.Decode(r.operation.decode, r.body, o.MaxRecord)
 	r.weight = r.write.Weight(o.MaxRequest) + stepBytes*max(0, len(r.write.Steps)-freeSteps)
 	return code
 }
 
-// size returns the bytes that a write or a sync counts for.
+// size returns the bytes that a write or a sync counts for in batches and queues.
 func (r *queuedRequest) size() int { return len(r.body) + r.weight }
 
-// free recycles an answered request.
+// free returns a completed request to its pool.
 func (r *queuedRequest) free() {
 	switch {
 	case r.write != nil:
@@ -125,8 +125,9 @@ func succeeded(t *proto.Txn) bool {
 	return t.Type != proto.OpError && t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession
 }
 
-// acceptedFromOwner reports whether the leader took the write t from the owner of its session, whether or
-// not it then failed. ErrBadArguments may stand for a late write: see Relay.
+// acceptedFromOwner reports whether the leader accepted t as coming from the session's current server, even if the
+// write then failed. ErrBadArguments does not count, because an observer master replaces a stale write with one that
+// fails in this way (see Relay).
 func acceptedFromOwner(t *proto.Txn) bool {
 	code := proto.OK
 	switch body := t.Body.(type) {

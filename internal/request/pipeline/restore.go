@@ -9,19 +9,17 @@ import (
 	"paddock/proto"
 )
 
-// Restore replaces the tree. load gets an empty Loader and need not close it. fuzzy says
-// that the new tree was copied while it changed, and that transactions will complete it.
-// Any goroutine may call Restore during an election, but not at the same time as Commit.
-// After an error the tree must not be served.
+// Restore replaces the tree. load gets an empty Loader and need not close it. fuzzy means that the new tree is a fuzzy
+// snapshot, which later transactions will complete. Any goroutine may call Restore during an election, but not
+// concurrently with Commit. After an error the tree must not be served.
 //
-// The changes between the two trees are unknown, so these clients are disconnected:
+// The differences between the two trees are unknown, so these clients are disconnected:
 //
-//   - Those with an unanswered write, which may have happened.
-//   - Those with a global session, if the new tree is ahead. The session may have written
-//     through another server. An earlier write may still arrive on this connection, and the
-//     next leader would not know that it is late.
-//   - Those with a watch. They learn of missed events when they set it again.
-//   - Those that have seen more than the new tree has.
+//   - Those with a pending write, which may or may not be in the new tree.
+//   - Those with a global session, if the new tree is ahead. The session may have written through
+//     another server. A stale write could still arrive here, and the next leader could not tell.
+//   - Those with a watch. They get the missed events when they reconnect and restore it.
+//   - Those that have seen a later zxid than the new tree's.
 func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	p.loading.Store(true)
 	defer p.loading.Store(false)
@@ -53,8 +51,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	p.refuseNewSessions(why, wasSent)
 	p.forgetProposals()
 	p.resetSessions(0)
-	// An upgrade that was sent has made its session global by now, or the session may have
-	// ended since.
+	// End each session whose upgrade was sent but is not in the new tree. It may have been upgraded and closed since.
 	for _, r := range p.proposals.createSessions(true, wasSent) {
 		if s := p.sessions.Get(r.write.Session); s != nil && s.Fail() {
 			p.endSession(s)
@@ -63,7 +60,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	return nil
 }
 
-// adoptTree prepares for applying to a tree that was just loaded, and returns its zxid.
+// adoptTree resets the applier's state for a newly loaded tree, and returns the tree's zxid.
 func (p *Pipeline) adoptTree(fuzzy bool) proto.Zxid {
 	v := p.tree.View(0)
 	defer v.Close()

@@ -4,10 +4,10 @@ package pipeline
 
 import "slices"
 
-// The handshake for an existing session is answered when all writes of its earlier
-// connections are applied here, and no more of them are taken. Otherwise a write without
-// an answer could still happen after its client has looked for it. Until then the resume
-// owns the session. All functions here are called with p.mu held.
+// This file handles the handshake for an existing session. It is accepted only when all writes of the session's earlier
+// connections are applied here, and no more can be accepted. Otherwise a client could check whether an interrupted
+// write happened, find that it did not, and see it happen later. Until then, the resume is the session's owner. All
+// functions here are called with p.mu held.
 
 func (p *Pipeline) beginResume(res *resume) {
 	if s := p.sessions.Get(res.c.connectRequest.SessionID); s != nil {
@@ -18,7 +18,7 @@ func (p *Pipeline) beginResume(res *resume) {
 	p.resumes = append(p.resumes, res)
 }
 
-// endResume forgets a resume without answering it.
+// endResume removes a resume without responding to it.
 func (p *Pipeline) endResume(res *resume) {
 	res.done = true
 	if s := p.sessions.Get(res.c.connectRequest.SessionID); s != nil {
@@ -32,7 +32,7 @@ func (p *Pipeline) endResume(res *resume) {
 
 const whySuperseded = "another connection has resumed its session meanwhile"
 
-// supersedeResumes marks the waiting handshakes of a session, whose client has given them up for a later one.
+// supersedeResumes marks the waiting handshakes of a session as abandoned, because its client has sent a later one.
 func (p *Pipeline) supersedeResumes(sessionID int64) {
 	for _, res := range p.resumes {
 		if res.c.connectRequest.SessionID == sessionID {
@@ -41,8 +41,8 @@ func (p *Pipeline) supersedeResumes(sessionID int64) {
 	}
 }
 
-// endResumes forgets all resumes and returns the clients that may try again in the next role, oldest first.
-// It refuses a superseded handshake, which would take the session from the connection that its client uses now.
+// endResumes removes all resumes, and returns the clients to retry in the next role, oldest first. It refuses a
+// superseded handshake, which would take the session away from the client's current connection.
 func (p *Pipeline) endResumes() (list []*Client) {
 	for len(p.resumes) > 0 {
 		res := p.resumes[0]
@@ -56,7 +56,7 @@ func (p *Pipeline) endResumes() (list []*Client) {
 	return list
 }
 
-// tryResume answers a resume unless it still has to wait.
+// tryResume accepts or refuses a resume, unless it still has to wait.
 func (p *Pipeline) tryResume(res *resume) {
 	if res.done || !res.valid || !res.synced {
 		return
@@ -66,7 +66,7 @@ func (p *Pipeline) tryResume(res *resume) {
 		p.resumeExpired(res)
 		return
 	}
-	// A learner may not have known the session when a later handshake for it arrived.
+	// Look for a later handshake too. It has not become the owner if this learner did not know the session yet.
 	superseded := res.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, res)+1:], func(later *resume) bool {
 		return later.c.connectRequest.SessionID == s.ID()
 	})

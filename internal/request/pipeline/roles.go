@@ -9,29 +9,25 @@ import (
 	"paddock/proto"
 )
 
-// The driver of an ensemble changes the role. One of its goroutines calls Pause, Lead,
-// Learn, ReadOnly, Commit, Isolated and the methods that take requests and answers of other
-// servers. It holds no lock that a Leadership or an Uplink takes. Any goroutine may call
-// TouchRemote and the exported methods of Leases. These wait for no lock that a request
-// holds, so heartbeats may depend on them.
+// This file changes the server's role. In an ensemble, the driver calls Pause, Lead, Learn, ReadOnly, Commit, Isolated
+// and the methods that deliver other servers' messages from one goroutine, the applier. While it does, it holds no lock
+// that a Leadership or an Uplink takes. Any goroutine may call TouchRemote and the exported methods of Leases.
 //
 // # A request is executed at most once
 //
-// A client that stays connected through an election may have unanswered writes in its
-// queue. What happens to each depends on where it was sent last:
+// A client that stays connected through an election may have pending writes in its queue. What happens to each depends
+// on where it was last sent:
 //
 //   - Nowhere, because there was no leader. It is sent now.
-//   - To the leader of an earlier epoch, which may be this server. Before a new epoch is
-//     served, Commit gets all that the new leader has from earlier epochs, and a quorum
-//     has promised to commit nothing else from them. If the write is in that history, it
-//     has been answered. If not, it never happens, and it is sent again.
-//   - To the leader of the same epoch, over a connection that broke. The leader may have
-//     it in flight, or may still read it. It cannot be sent again, and no answer may come.
-//     Its client is disconnected and finds out for itself, as when a server dies.
+//   - To the leader of an earlier epoch, which may be this server. Before a new epoch is served,
+//     Commit applies the new leader's whole history, and nothing else from earlier epochs can be
+//     committed. So a write that is still pending was never committed, and it is sent again.
+//   - To the leader of the same epoch, over a connection that broke. That leader may still commit
+//     it, or may never have received it. Its client is disconnected, as if the server had died.
 //
-// After Restore, Commit has not seen the history, so the fate of every sent write is unknown.
+// After Restore, Commit has not seen the history, so the outcome of every sent write is unknown.
 
-// Pause begins an election: see electing. Transactions may be committed meanwhile.
+// Pause switches to the electing role. Commit may still be called.
 func (p *Pipeline) Pause() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -41,7 +37,8 @@ func (p *Pipeline) Pause() {
 // Paused reports whether requests wait for the next role.
 func (p *Pipeline) Paused() bool { return p.paused.Load() }
 
-// pause ends the term of any other role than electing. Resumes start over in the next role.
+// pause ends the current term, unless the role is already electing. Waiting resumes start over in the next role. p.mu
+// is held.
 func (p *Pipeline) pause() *electing {
 	e, ok := p.role().(*electing)
 	if !ok {
@@ -50,15 +47,15 @@ func (p *Pipeline) pause() *electing {
 		p.paused.Store(true)
 		p.current.Store(new(role(e)))
 		if p.closed.Load() {
-			p.stopWaiting() // the next role sends nothing again
+			p.stopWaiting() // a closed pipeline resends nothing, so the requests in flight will never complete
 		}
 	}
 	return e
 }
 
-// Lead makes the server the leader of a new epoch, given as its zxid with counter 0. The
-// history of earlier epochs must be committed. The sessions' timeouts begin no earlier than
-// grace. With endsSessions, the leader's first writes end all sessions.
+// Lead makes the server the leader of a new epoch, given as its zxid with counter 0. All earlier transactions must have
+// been passed to Commit. Session timeouts restart now, or at time grace if that is later. If endsSessions is set, the
+// leader's first writes close all sessions.
 func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, endsSessions bool) {
 	l := newLeader(p, ship, epoch)
 	l.endsSessions = endsSessions
@@ -74,8 +71,8 @@ func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, 
 	l.closeOrphans()
 }
 
-// Learn makes the server a learner of the leader of epoch. That leader's history of
-// earlier epochs must be committed. relayed says that up leads to an observer master.
+// Learn makes the server a learner of the leader of epoch. That leader's transactions from earlier epochs must have
+// been passed to Commit. relayed means that up leads to an observer master.
 func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
 	p.changeRole(&learner{p: p, up: up}, 0, func() {
 		if p.epoch == epoch && (relayed || p.relayed) {
@@ -104,7 +101,7 @@ func (p *Pipeline) ReadOnly() {
 	})
 }
 
-// Disconnect is Pause for a server that will get no leader again. Its clients must look for another server.
+// Disconnect is Pause for a server that will never get a leader again. It also disconnects all clients.
 func (p *Pipeline) Disconnect(why string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -113,8 +110,9 @@ func (p *Pipeline) Disconnect(why string) {
 	p.refuseNewSessions(why, anyRequest)
 }
 
-// changeRole changes the role, and hands all that has waited to the new one. It calls between
-// under p.mu when the old role has ended. grace is as for Lead.
+// changeRole starts a term of next, and hands it every request and handshake that has been waiting. It all happens
+// under p.mu, so no new write can overtake the resent ones. between runs after the old term has ended and before the
+// new one starts, to drop what must not be resent. grace is as for Lead.
 func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 	defer next.flush()
 	p.mu.Lock()
@@ -133,7 +131,7 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 		l.endAllSessions()
 	}
 
-	again := p.proposals.createSessions(false, anyRequest) // an upgrade goes before the write that needs it
+	again := p.proposals.createSessions(false, anyRequest) // first, so that an upgrade precedes the write that needs it
 	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {
 			c.drop("")
@@ -150,7 +148,7 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 	if !p.closed.Load() {
 		next.send(again)
 	}
-	for _, c := range handshakes { // in order: the last one for a session gets it
+	for _, c := range handshakes { // oldest first, so that a session's latest handshake wins
 		if c.detached.Load() {
 			continue
 		}
@@ -160,8 +158,8 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 	}
 }
 
-// forgetProposals forgets this server's proposals that were not committed. Those that a
-// client waits for are still in its queue, or in flight.opening. p.mu is held.
+// forgetProposals discards this server's uncommitted proposals. Those that a client waits for stay in its queue or in
+// proposalTable.creating, and are sent again. p.mu is held.
 func (p *Pipeline) forgetProposals() {
 	for _, r := range p.proposals.takeAll() {
 		if r.client == nil {
@@ -173,8 +171,8 @@ func (p *Pipeline) forgetProposals() {
 	p.refuseNewSessions("", func(r *queuedRequest) bool { return r.client.detached.Load() })
 }
 
-// EnforceDigest returns the result of the last comparison, and disconnects the clients if it is bad. ok is
-// false during an election. The applier calls it after Commit, Learn, Lead and Comparison.Guard.
+// EnforceDigest returns the result of the last digest comparison, and disconnects all clients after a mismatch. ok is
+// false during an election. The applier calls it after Commit, Learn, Lead and DigestChecker.Guard.
 func (p *Pipeline) EnforceDigest() (_ DigestResult, ok bool) {
 	p.digests.publish(p.tree.Shows())
 	if p.paused.Load() {
@@ -188,8 +186,8 @@ func (p *Pipeline) EnforceDigest() (_ DigestResult, ok bool) {
 	return p.digests.result(p.epoch), true
 }
 
-// Isolated disconnects the clients that should look for another server, while their
-// sessions have time left.
+// Isolated disconnects the clients of a server that has lost contact with its leader or quorum, early enough for them
+// to resume their sessions elsewhere.
 func (p *Pipeline) Isolated() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Scheduler gives the pipeline its time and its goroutines, so that a
-// simulator can run it on virtual time. Go and AfterFunc return before f runs.
+// Scheduler provides the pipeline's clock, timers and goroutines, so that the simulator can run it on virtual time. Go
+// and AfterFunc never call f synchronously.
 type Scheduler interface {
 	Now() time.Time
 	Since(t time.Time) time.Duration

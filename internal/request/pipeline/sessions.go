@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// endSession forgets a session that has ended, and disconnects its client.
+// endSession removes a session that has ended, and disconnects its client.
 func (p *Pipeline) endSession(s *session.Session) {
 	p.counts.SessionsClosed.Add(1)
 	p.sessions.Remove(s.ID())
@@ -31,7 +31,7 @@ func (c *Client) recordIfTimedOut(s *session.Session) {
 	}
 }
 
-// expired logs that a session has expired. A local one ends here and now.
+// expired counts and logs the expiry of a session. A local session, which needs no transaction, is also removed.
 func (p *Pipeline) expired(s *session.Session) {
 	p.counts.Expired.Add(1)
 	p.opt.Logger.Info("session expired", "session", proto.SessionID(s.ID()), "timeout", time.Duration(s.Timeout())*time.Millisecond)
@@ -40,20 +40,20 @@ func (p *Pipeline) expired(s *session.Session) {
 	}
 }
 
-// createdHere reports whether this server gave out a session's id.
+// createdHere reports whether this server issued the session id, whose top byte is the server id.
 func (p *Pipeline) createdHere(id int64) bool { return byte(id>>56) == byte(p.opt.ServerID) }
 
-// keepSession takes a session from its closed connection, and keeps it for this server.
-// Otherwise a late write of an earlier connection, to a learner or an observer of this
-// server, could be executed after the writes of this one. p.mu is held.
+// keepSession makes this server the owner of a session whose connection has closed. If the session had no owner, a
+// stale write from an earlier connection to another server could be executed after this connection's writes. p.mu is
+// held.
 func (p *Pipeline) keepSession(c *Client) {
 	if c.session.Release(c) && p.ensemble {
 		c.session.Claim(member(p.opt.ServerID))
 	}
 }
 
-// resetSessions tracks the sessions of the tree, each with its full timeout from now, or from
-// start if that is later. It disconnects the clients of other global sessions. p.mu is held.
+// resetSessions rebuilds the session tracker from the tree. Every timeout restarts now, or at start if that is later.
+// Clients whose global session is not in the tree are disconnected. p.mu is held.
 func (p *Pipeline) resetSessions(start time.Duration) {
 	v := p.tree.View(0)
 	known := v.Sessions()
@@ -64,7 +64,7 @@ func (p *Pipeline) resetSessions(start time.Duration) {
 			c.drop("")
 		}
 	}
-	p.sessions.Each(func(s *session.Session) { // any server may claim those without a client here
+	p.sessions.Each(func(s *session.Session) { // any server may claim a session that has no client here
 		if m, ok := s.Owner().(member); ok {
 			s.Release(m)
 		}

@@ -10,48 +10,46 @@ import (
 	"paddock/proto"
 )
 
-// This file writes the log of slow requests. A line has no part of a request's record but its
-// first path, because records hold data and passwords.
+// This file logs slow requests. Only the first path of a request is logged, because bodies hold data and passwords.
 
 const (
 	slowLinesPerSecond      = 10
-	throttledLinesPerSecond = 1   // of these, for requests that only a rule has made slow
+	throttledLinesPerSecond = 1   // of those, lines for requests that were slow only because of a rate limit
 	slowPathBytes           = 256 // a path may be as long as a request
 )
 
-// An responseInfo says how a request was answered.
+// A responseInfo describes the response to a request.
 type responseInfo struct {
 	code  proto.Code
-	bytes int // of the reply; 0 if the request was dropped without one
+	bytes int // 0 if the request was dropped without a response
 }
 
-// A phase is a part of a request's time. It begins where the phase before it ends.
+// A phase is one stage of a request's latency. It begins where the previous phase ends.
 type phase struct {
 	name string
 	end  time.Duration
 }
 
-// took returns the time of a request until end, with the time for which rules have held it.
+// took returns the latency of req up to end, including the time that it waited for rate limits.
 func (req *request) took(end time.Duration) time.Duration {
 	return max(0, end-req.received) + req.ticket.Waited()
 }
 
-// tooLong reports whether a request that took so long is slow.
+// tooLong reports whether a latency reaches the threshold for slow requests.
 func (s *shared) tooLong(took time.Duration) bool {
 	threshold := s.admission.limits.Load().slowRequest
 	return threshold > 0 && took >= threshold
 }
 
-// logSlowRead logs a request without a transaction, if it was slow. The work on its reply
-// lasted from began to ended.
+// logSlowRead logs a request that needed no transaction, if it was slow. Its response was built from began to ended.
 func (c *Client) logSlowRead(req *request, e responseInfo, began, ended time.Duration) {
-	if c.srv.tooLong(req.took(ended)) && req.operation.kind != kindPing { // a ping only waits for other requests
+	if c.srv.tooLong(req.took(ended)) && req.operation.kind != kindPing { // a ping is slow only because other requests are
 		c.logSlow(req, c.session.ID(), e, phase{"queue", cmp.Or(req.submitted, began)}, phase{"session_queue", began}, phase{"build", ended})
 	}
 }
 
-// logSlowWrites logs the slow writes of the batch that the applier has just answered. The phases
-// are those of paddock_write_phase_seconds.
+// logSlowWrites logs the slow writes of the batch that the applier has just completed. The phases are those of
+// paddock_write_phase_seconds.
 func (p *Pipeline) logSlowWrites(committed, applied, sent time.Duration) {
 	for _, r := range p.applying.completed {
 		if r.client != nil && p.tooLong(r.took(sent)) {
@@ -61,26 +59,26 @@ func (p *Pipeline) logSlowWrites(committed, applied, sent time.Duration) {
 	}
 }
 
-// logSlowDropped logs a queued request that gets no reply, if it was slow. The slowest
-// requests end this way, because their clients give up.
+// logSlowDropped logs a queued request that is being dropped, if it was slow. The slowest requests end this way,
+// because their clients give up.
 func (c *Client) logSlowDropped(r *queuedRequest) {
 	now, last := c.srv.now(), "session_queue"
 	if r.pending {
 		last = "replicate"
 	}
-	frameGone := r.keeperRead != nil && c.srv.stopped.Load() // with its reader
+	frameGone := r.keeperRead != nil && c.srv.stopped.Load() // its reader may have exited and reused the frame
 	if c.srv.tooLong(r.took(now)) && r.operation.kind != kindPing && !frameGone {
 		c.logSlow(&r.request, c.session.ID(), responseInfo{code: proto.ErrConnectionLoss}, phase{"queue", r.submitted}, phase{last, now})
 	}
 }
 
-// logSlow counts a slow request, and writes its line unless this second has had too many.
+// logSlow counts a slow request and logs it, subject to the log's rate limits.
 func (c *Client) logSlow(req *request, session int64, e responseInfo, phases ...phase) {
 	srv, now, ended := c.srv, c.srv.opt.Scheduler.Now(), phases[len(phases)-1].end
 	if srv.tooLong(ended - req.received) {
 		srv.counts.SlowRequests.Add(1)
 	} else if _, ok := srv.throttledLines.Allow(now, throttledLinesPerSecond); !ok {
-		return // a flood under a rule would otherwise take all lines
+		return // so that one throttled client cannot use up slowLinesPerSecond
 	}
 	note, ok := srv.slowLines.Allow(now, slowLinesPerSecond)
 	if !ok {

@@ -14,16 +14,16 @@ import (
 	"paddock/internal/request/reply"
 )
 
-// ConnStats is what cons shows of a connection.
+// ConnStats is what the four-letter word cons shows for a connection.
 type ConnStats struct {
 	Received    int64 // frames
 	reply.Stats       // LastXid and LastZxid are -1 after a reset; LastSent counts from Started
 }
 
-// clientStats are the counts of a Client that its reply queue does not have.
+// clientStats are the counters of a Client, apart from those that its reply queue keeps.
 type clientStats struct {
 	received       atomic.Int64 // frames, including the handshake
-	receivedBefore atomic.Int64 // received at the last ResetStats
+	receivedBefore atomic.Int64 // value of received at the last ResetStats
 	word           atomic.Bool  // it sent a four-letter word
 	retired        bool         // it is part of clientTable.retired; guarded by clientTable.mu
 
@@ -70,7 +70,7 @@ func (p *Pipeline) Refusals() map[usage.RefusalKind]usage.Refusal {
 	return maps.Clone(p.refusals)
 }
 
-// SentWord reports whether Word was called.
+// SentWord reports whether RecordWord was called.
 func (c *Client) SentWord() bool { return c.stats.word.Load() }
 
 // Totals returns the sums over all connections since the start or ResetTotals.
@@ -82,10 +82,10 @@ func (p *Pipeline) ResetTotals() { p.clients.resetTotals() }
 // Leases returns the leases of the clients.
 func (p *Pipeline) Leases() *Leases { return &p.leases }
 
-// DigestChecker returns the comparison of the tree with the leader's.
+// DigestChecker returns the checker that compares the tree with the leader's.
 func (p *Pipeline) DigestChecker() *DigestChecker { return &p.digests }
 
-// Started returns the time from which the deadlines of sessions count.
+// Started returns the origin of the pipeline's clock, from which session deadlines count.
 func (p *Pipeline) Started() time.Time { return p.started }
 
 // Tree returns the tree that p serves.

@@ -7,9 +7,9 @@ import (
 	"paddock/proto"
 )
 
-// prevalidate does the part of preparing that needs no order, if this server leads. p.mu is not held, so
-// several readers can do it at once. It is only a head start: the role may change before submit.
-// slot is that of the tree's lock.
+// prevalidate does the part of preparing writes that is independent of their order, and prefetches their znodes. It
+// runs without p.mu, so readers can do it in parallel. It is only an optimisation, and is skipped unless this server
+// leads; the role may change before submit. slot selects a shard of the tree's lock.
 func (p *Pipeline) prevalidate(list []*queuedRequest, slot uint32) {
 	_, leads := p.role().(*leader)
 	if !leads || p.loading.Load() || p.closed.Load() {
@@ -25,8 +25,9 @@ func (p *Pipeline) prevalidate(list []*queuedRequest, slot uint32) {
 	warmWrites(v, list)
 }
 
-// submit puts writes and syncs of clients into their queues and hands them to the role.
-// It reports false, and does nothing, if the server is shutting down.
+// submit appends clients' writes and syncs to their queues, and hands them to the role to be proposed or forwarded.
+// Both happen under p.mu, so queue order matches zxid order. A write that the role refuses is queued too, so that its
+// error is sent in order. submit reports false, and does nothing, if the server is shutting down.
 func (p *Pipeline) submit(list []*queuedRequest) bool {
 	p.mu.Lock()
 	if p.closed.Load() {
@@ -38,7 +39,7 @@ func (p *Pipeline) submit(list []*queuedRequest) bool {
 	p.measureSubmitted(list)
 	for _, r := range list {
 		c := r.client
-		if c.revoked.Load() { // an earlier request of it may have been dropped
+		if c.revoked.Load() { // an earlier write may have been dropped, so this one must not run
 			p.admission.uncount(r)
 			continue
 		}
@@ -72,20 +73,19 @@ func (p *Pipeline) submit(list []*queuedRequest) bool {
 	return true
 }
 
-// upgrade returns the createSession that makes a local session global.
+// upgrade returns the createSession request that makes a local session global.
 //
-// A local session (docs/protocol/sessions.md#local-sessions) begins and ends without a
-// transaction, and only its own server knows it. It may not own an ephemeral znode, which
-// would stay for ever if that server failed. So the upgrade goes before the first such
-// create. Each new leader gets it first, until it is committed.
+// A local session (docs/protocol/sessions.md#local-sessions) begins and ends without a transaction, and only its own
+// server knows it. It must not own an ephemeral znode, which would stay forever if that server failed. So the upgrade
+// is sent before the first ephemeral create, and resent to each new leader until it is committed.
 func (p *Pipeline) upgrade(s *session.Session) *queuedRequest {
 	r := newSession(s.ID(), s.Timeout(), p.now())
 	p.proposals.addCreateSession(r)
 	return r
 }
 
-// forbidden returns the error of a write that this server's tree forbids, if EagerACL is
-// set. It does not judge a write behind an unanswered request, which may change the ACLs.
+// forbidden checks a write against the ACLs in this server's tree, if EagerACL is set. It skips a write that is behind
+// other requests, because those may change the ACLs.
 func (p *Pipeline) forbidden(r *queuedRequest) proto.Code {
 	if !p.opt.EagerACL || r.client.queue.length.Load() > 0 {
 		return proto.OK
@@ -95,9 +95,9 @@ func (p *Pipeline) forbidden(r *queuedRequest) proto.Code {
 	return r.write.Forbidden(v, p.opt.ACL)
 }
 
-// unforwardable returns the error of a write that another server must not see.
+// unforwardable returns the error of a write that must be refused here instead of being forwarded, or OK.
 func (p *Pipeline) unforwardable(r *queuedRequest) proto.Code {
-	// Only the leader can say at which step a multi fails.
+	// A multi is always forwarded, because only the leader can tell at which step it fails.
 	if r.op != proto.OpMulti && !p.opt.LocalUpgrades && r.write.Ephemeral() && r.client.session.Local() {
 		return proto.ErrEphemeralOnLocal
 	}

@@ -10,11 +10,10 @@ import (
 	"paddock/proto"
 )
 
-// This file feeds paddock top. While nobody looks, shared.recorder is nil, and a request
-// pays only for loading it.
+// This file samples requests for paddock top. While top is not running, shared.recorder is nil, and sampling costs one
+// pointer load per request.
 
-// Usage returns the recent requests. It starts the recording, which ends usage.Linger after
-// the last call.
+// Usage returns a report on recent requests. It starts the sampling, which stops usage.Linger after the last call.
 func (s *shared) Usage() usage.Report {
 	s.usageMu.Lock()
 	defer s.usageMu.Unlock()
@@ -37,13 +36,13 @@ func (s *shared) rotateUsage() {
 	s.opt.Scheduler.AfterFunc(usage.Period, s.rotateUsage)
 }
 
-// Public reports whether a client without any identity may read a znode with this ACL, if it may read
-// all its ancestors.
+// Public reports whether an anonymous client may read a znode with this ACL, assuming that it may read its ancestors.
 func (s *shared) Public(list []proto.ACL) bool {
 	return s.opt.EnforceAuth == 0 && s.opt.ACL.FromAbove().Allows(list, proto.PermRead, nil)
 }
 
-// sampledPaths bounds the time for which a large batch locks the recorder. Other clients' requests wait meanwhile.
+// sampledPaths bounds the paths sampled from one request, because other requests wait for the recorder's lock
+// meanwhile.
 const sampledPaths = 1 << 16
 
 func (c *Client) sample(r *usage.Recorder, weight int64, req *request, out int) {
@@ -56,17 +55,17 @@ func (c *Client) sample(r *usage.Recorder, weight int64, req *request, out int) 
 	r.Add(&s, paths[:min(len(paths), sampledPaths)]...)
 }
 
-// recordHandshake counts a handshake that has created a session.
+// recordHandshake samples a handshake that has created a session.
 func (c *Client) recordHandshake(h *reply.Header, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
-		body := make([]byte, 45-headerLen) // only its size counts: that of the usual ConnectRequest
+		body := make([]byte, 45-headerLen) // only the size matters: that of a typical ConnectRequest
 		if weight := r.Draw(len(body)+out, rand.Uint64()); weight > 0 {
 			c.sample(r, weight, &request{op: proto.OpCreateSession, operation: createSession, body: body, received: h.Received}, out)
 		}
 	}
 }
 
-// recordEvent counts a watch event of so many bytes.
+// recordEvent samples a watch event of out bytes.
 func (c *Client) recordEvent(path string, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
 		if weight := r.Draw(out, rand.Uint64()); weight > 0 {

@@ -9,10 +9,10 @@ import (
 	"paddock/proto"
 )
 
-// This file lets package zktest do at once what the timers of expiry.go do later.
+// This file lets package zktest trigger at once what the timers in expiry.go would do later.
 
-// Expire expires a session, and reports whether this server could: a local session needs
-// its own server, and a global one the leader.
+// Expire expires a session, and reports whether it could. Only its own server can expire a local session, and only the
+// leader a global one.
 func (p *Pipeline) Expire(id int64) bool {
 	s := p.sessions.Get(id)
 	if s == nil {
@@ -31,8 +31,7 @@ func (p *Pipeline) Expire(id int64) bool {
 	return true
 }
 
-// Age adds d to the silence of all sessions but the active ones, and expires those that
-// are then due.
+// Age brings the deadline of every session that is not active closer by d, and expires those that are then due.
 func (p *Pipeline) Age(d time.Duration, active func(id int64) bool) {
 	p.sessions.Each(func(s *session.Session) {
 		if !active(s.ID()) {
