@@ -221,7 +221,16 @@ func (p *Peer) resetOut() {
 		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0], Failed: o.Failed[:0], Log: o.Log[:0]}
 }
 
-// runDueWork does the work that is due and sets Out.Wake.
+// runDueWork ends every Step. It runs each component's timers, and sets Out.Wake to the earliest next one. A component
+// may end the role, so the role is checked again after each. The order matters:
+//
+//   - retreat and settle come first, so that a role that ends here can begin its election in the same step.
+//   - descent.tick and tickHeir may restart the election, so they precede election.tick.
+//   - elected precedes the roles' ticks, so that a new role gets its first tick at once.
+//   - The extensions run after the roles, and see their result.
+//   - Any of these may send votes, so the votes are collected after them all.
+//   - The roles' wake times are read after the last call that may change the role.
+//   - detector.endStep needs Out.Wake.
 func (p *Peer) runDueWork() {
 	if p.out.Stop != nil {
 		return
@@ -243,7 +252,11 @@ func (p *Peer) runDueWork() {
 	if p.master != nil {
 		p.master.dropOverdue()
 	}
-	own := min(p.digest.tick(), p.tickRenewal(), p.managed.tick(), p.list.tick(), p.succession.tick())
+	extensionsDue := p.digest.tick()
+	extensionsDue = min(extensionsDue, p.tickRenewal())
+	extensionsDue = min(extensionsDue, p.managed.tick())
+	extensionsDue = min(extensionsDue, p.list.tick())
+	extensionsDue = min(extensionsDue, p.succession.tick())
 	if p.settling { // a role was left just now
 		p.settle()
 	}
@@ -255,7 +268,7 @@ func (p *Peer) runDueWork() {
 		p.hideVersion(&p.out.Votes[i])
 	}
 	p.reportLineageStatus()
-	wake = min(wake, p.election.wake(), own, restraintEnds, heirEnds)
+	wake = min(wake, p.election.wake(), extensionsDue, restraintEnds, heirEnds)
 	if p.lead != nil {
 		wake = min(wake, p.lead.wake())
 	}

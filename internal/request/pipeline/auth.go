@@ -152,16 +152,3 @@ func (c *Client) authDelay() time.Duration {
 	c.reader.login.delayed = d > 0
 	return d
 }
-
-// sleep blocks the client's reader for d, or until the pipeline stops.
-func (c *Client) sleep(d time.Duration) {
-	asleep := true
-	stop := c.srv.opt.Scheduler.AfterFunc(d, func() {
-		c.queue.mu.Lock()
-		defer c.queue.mu.Unlock()
-		asleep = false
-		c.queue.shrunk.Broadcast()
-	})
-	defer stop()
-	c.waitWhile(func() bool { return asleep })
-}

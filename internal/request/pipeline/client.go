@@ -4,91 +4,17 @@ package pipeline
 
 import (
 	"crypto/x509"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"paddock/internal/data/session"
-	"paddock/internal/data/tree"
 	"paddock/internal/data/watch"
 	"paddock/internal/observe/audit"
-	"paddock/internal/observe/logging"
-	"paddock/internal/observe/usage"
-	"paddock/internal/request/query"
 	"paddock/internal/request/reply"
 	"paddock/internal/security/acl"
 	"paddock/internal/security/sasl"
-	"paddock/internal/security/secret"
 	"paddock/proto"
 )
-
-// shared is the part of a Pipeline that a Client can reach. Reading it never needs Pipeline.mu. The fields above the
-// atomics are set before serving begins, and are either immutable or safe for concurrent use.
-type shared struct {
-	opt      Options
-	tree     *tree.Tree
-	sessions *session.Tracker
-	reads    query.Server
-	budget   *reply.Budget
-	memory   Memory
-	started  time.Time
-	counts   Counts
-	failures secret.Failures
-
-	admission admission
-	leases    Leases
-	clients   clientTable
-
-	slowLines, throttledLines, oversizeLines logging.Limiter
-
-	applied atomic.Int64 // zxid of the last batch that was applied
-	sweptAt atomic.Int64 // when disconnectStalled last scanned the clients
-
-	paused        atomic.Bool // an election is running, so reads wait; set under Pipeline.mu
-	loading       atomic.Bool // Restore is replacing the tree, so opening a view may block
-	closed        atomic.Bool // shutting down: new writes are refused; set under Pipeline.mu
-	stopped       atomic.Bool // closed, and readers no longer wait for the requests in flight
-	keeperOffered atomic.Bool // Keeper's operations are available; set under Pipeline.mu
-
-	refusalsMu sync.Mutex
-	refusals   map[usage.RefusalKind]usage.Refusal
-
-	usageMu     sync.Mutex
-	recorder    atomic.Pointer[usage.Recorder] // nil unless paddock top is sampling; set under usageMu
-	usageReadAt time.Duration                  // the last call of Usage
-}
-
-// Counts are the counters of a Pipeline.
-type Counts struct {
-	Connections      atomic.Int64 // accepted handshakes
-	SessionsOpened   atomic.Int64
-	SessionsClosed   atomic.Int64
-	Expired          atomic.Int64
-	ExpiryPausedMs   atomic.Int64 // total time added to session timeouts for pauses
-	SlowReaders      atomic.Int64
-	MemoryWaits      atomic.Int64 // requests that had to wait for the request or the response budget
-	SlowRequests     atomic.Int64
-	Throttled        atomic.Int64
-	LargeRejected    atomic.Int64
-	AuthFailed       atomic.Int64
-	Commits          atomic.Int64
-	Events           atomic.Int64
-	Reaped           atomic.Int64
-	HighSequences    atomic.Int64 // sequential creates whose counter was near or past overflow
-	DigestMismatches atomic.Int64 // transactions whose digest differed from the tree's
-}
-
-// now is the pipeline's monotonic clock.
-func (s *shared) now() time.Duration { return s.opt.Scheduler.Since(s.started) }
-
-// wallMs is the clock of transactions and TTLs, in ms since 1970.
-func (s *shared) wallMs() int64 {
-	now := s.opt.Scheduler.Now()
-	if s.opt.ClockOffset != nil {
-		now = now.Add(s.opt.ClockOffset())
-	}
-	return now.UnixMilli()
-}
 
 // Client is the state of one client connection. One goroutine at a time, called its reader, serves its frames.
 //

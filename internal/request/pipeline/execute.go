@@ -3,13 +3,14 @@
 package pipeline
 
 import (
+	"slices"
+
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/request/prepare"
 	"paddock/internal/request/reply"
 	"paddock/jute"
 	"paddock/proto"
-	"slices"
 )
 
 // A txnApplier applies the transaction of one kind of write, and encodes the response.

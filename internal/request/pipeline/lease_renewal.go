@@ -30,6 +30,33 @@ type Leases struct {
 	relayed      map[int64]int32 // active sessions that have no connection here, and their timeouts in ms
 }
 
+// LeaderContact is what the driver knows about a learner's contact with its leader, or a leader's contact with its
+// quorum. It mirrors liveness.Lease, with times on the clock of Pipeline.Now. A pause is an interval in which the
+// leader had no contact with a quorum; it does not count towards session timeouts.
+// docs/internals/consensus.md#example-timeline has an example with numbers.
+//
+//	leader:   ... Paused ... |--- Unsettled ---| Heard                              now
+//	                         ^ sessions due before here may expire, once Heard >= NoExpiryBefore
+//
+//	learner:  Since |--- confirmed reports ---| Received   VouchedSince |--- pause ---| Vouched |- Respite -|
+type LeaderContact struct {
+	Heard time.Duration // no newer leader existed at this time
+
+	Leads  int64         // the epoch that this server leads, or 0
+	Paused time.Duration // total length of the pauses that this server has counted as a leader
+
+	Unsettled      time.Duration // length of the interval before Heard that may still turn out to be a pause
+	NoExpiryBefore time.Duration // the leader expires no session before this time
+
+	Since, Received time.Duration // the leader has all Touches that this learner sent in this interval
+
+	// A quorum has confirmed that it did not hear from a leader between VouchedSince and Vouched, so every leader
+	// counts that interval as a pause. Respite is a grace period that each session gets once, after its first pause.
+	VouchedSince, Vouched, Respite time.Duration
+
+	Away bool // this server cannot serve but others may, so its clients should move
+}
+
 // A leaseHolder is a client that has a lease.
 type leaseHolder struct {
 	client  *Client

@@ -118,6 +118,12 @@ func (p *Pipeline) measureCommit(began, locked, applied time.Duration) {
 	a.viewer.dequeued = 0
 }
 
+// writeBurst counts writes that have the same timestamps.
+type writeBurst struct {
+	received, handedOff time.Duration
+	writes              int
+}
+
 // recordBurst saves the timestamps of a completed write for measureCompleted, while the request is in the CPU cache.
 func (a *applyState) recordBurst(r *queuedRequest) {
 	if r.client == nil {

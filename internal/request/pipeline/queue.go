@@ -145,6 +145,19 @@ func (c *Client) waitWhile(full func() bool) {
 	}
 }
 
+// sleep blocks the client's reader for d, or until the pipeline stops.
+func (c *Client) sleep(d time.Duration) {
+	asleep := true
+	stop := c.srv.opt.Scheduler.AfterFunc(d, func() {
+		c.queue.mu.Lock()
+		defer c.queue.mu.Unlock()
+		asleep = false
+		c.queue.shrunk.Broadcast()
+	})
+	defer stop()
+	c.waitWhile(func() bool { return asleep })
+}
+
 // stopWaiting wakes every reader that waits for requests in flight, and prevents further waits. closed must be set.
 func (s *shared) stopWaiting() {
 	s.stopped.Store(true)

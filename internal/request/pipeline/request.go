@@ -103,6 +103,10 @@ func (r *queuedRequest) decode(o *Options) proto.Code {
 // size returns the bytes that a write or a sync counts for in batches and queues.
 func (r *queuedRequest) size() int { return len(r.body) + r.weight }
 
+// maxPooledBody bounds the buffer, in bytes, that a pooled read keeps. It fits any usual path, and keeps the pool from
+// retaining the body of a rare large read.
+const maxPooledBody = 512
+
 // free returns a completed request to its pool.
 func (r *queuedRequest) free() {
 	switch {
@@ -111,7 +115,7 @@ func (r *queuedRequest) free() {
 		*r = queuedRequest{write: r.write}
 		writePool.Put(r)
 	case r.keeperRead != nil: // its reader still uses the body
-	case r.operation.kind != kindSync && cap(r.body) <= 512: // a role may still refer to a sync
+	case r.operation.kind != kindSync && cap(r.body) <= maxPooledBody: // a role may still refer to a sync
 		*r = queuedRequest{request: request{body: r.body}}
 		readPool.Put(r)
 	}

@@ -2,12 +2,27 @@
 
 package pipeline
 
-import "slices"
+import (
+	"slices"
+
+	"paddock/proto"
+)
 
 // This file handles the handshake for an existing session. It is accepted only when all writes of the session's earlier
 // connections are applied here, and no more can be accepted. Otherwise a client could check whether an interrupted
 // write happened, find that it did not, and see it happen later. Until then, the resume is the session's owner. All
 // functions here are called with p.mu held.
+
+// resume is a waiting handshake for an existing session. Pipeline.mu guards it.
+type resume struct {
+	c      *Client
+	valid  bool       // the session is known to be alive
+	synced bool       // the session's earlier writes are applied here
+	last   proto.Zxid // on a leader, the zxid of the session's last write
+	done   bool
+
+	superseded bool // a later handshake for the session was refused
+}
 
 func (p *Pipeline) beginResume(res *resume) {
 	if s := p.sessions.Get(res.c.connectRequest.SessionID); s != nil {

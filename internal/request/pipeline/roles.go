@@ -27,6 +27,31 @@ import (
 //
 // After Restore, Commit has not seen the history, so the outcome of every sent write is unknown.
 
+// role is the behaviour that differs between a leader, a learner, a server in an election and a read-only server. A
+// term is one period in a role, and each term gets a new value. Methods are called with Pipeline.mu held, unless noted.
+type role interface {
+	// connect handles a client's handshake. Its results are those of Pipeline.Connect.
+	connect(c *Client) (ok bool, why string)
+	// detached is called when the connection of a client with a session has closed.
+	detached(c *Client)
+
+	// precheck returns the error with which to refuse a client's write without a transaction, or OK.
+	precheck(r *queuedRequest) proto.Code
+	// send proposes or forwards writes and syncs. Those of clients are already in their queues.
+	send(batch []*queuedRequest)
+	// flush writes out what send has buffered. It is called without mu.
+	flush()
+
+	// expire ends the overdue sessions that this role may end. It is called periodically, without mu.
+	expire(nowMs int64)
+	// isolated is called while the server has no contact with a leader or a quorum.
+	isolated(LeaderContact)
+	// end is called when the term ends.
+	end()
+}
+
+func (p *Pipeline) role() role { return *p.current.Load() }
+
 // Pause switches to the electing role. Commit may still be called.
 func (p *Pipeline) Pause() {
 	p.mu.Lock()

@@ -74,3 +74,29 @@ func (p *Pipeline) resetSessions(start time.Duration) {
 		c.lease.touched.Store(true)
 	}
 }
+
+// endLocal ends a session if it is local. It leaves the connection open.
+func (s *shared) endLocal(local *session.Session) {
+	if local.End() {
+		s.counts.SessionsClosed.Add(1)
+		s.sessions.Remove(local.ID())
+	}
+}
+
+// member is a server id. As a session's owner, it means that the session's writes must come through that server.
+type member int64
+
+// recentSet holds at least the last recentIDs ids that were added. Far fewer sessions than that can end within the lag
+// of a connected learner.
+type recentSet struct{ newer, older map[int64]bool }
+
+const recentIDs = 1 << 16
+
+func (s *recentSet) add(id int64) {
+	if s.newer == nil || len(s.newer) == recentIDs {
+		s.newer, s.older = map[int64]bool{}, s.newer
+	}
+	s.newer[id] = true
+}
+
+func (s *recentSet) has(id int64) bool { return s.newer[id] || s.older[id] }
