@@ -35,7 +35,7 @@ func (l *learner) send(batch []*queuedRequest) {
 				l.p.beginLease(c)
 			}
 			l.up.Forward(r.write.Session, r.xid, r.op, r.body, nil)
-		case r.write == nil:
+		case r.isSync():
 			l.syncs = append(l.syncs, func() { c.synced(r) })
 			fallthrough
 		default:

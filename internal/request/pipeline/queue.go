@@ -51,10 +51,10 @@ func (q *requestQueue) push(r *queuedRequest) {
 	}
 	q.tail = r
 	q.length.Add(1)
-	if r.client != nil {
+	if !r.isRead() {
 		q.writeBytes.Add(int64(r.size()))
 	}
-	if !r.pending {
+	if r.needsNoCommit() {
 		q.reads.Add(1)
 	}
 }
@@ -62,10 +62,10 @@ func (q *requestQueue) push(r *queuedRequest) {
 // pop removes the head. Its response must already be queued, because a reader that finds the queue empty responds
 // directly. q.mu is held.
 func (q *requestQueue) pop() {
-	if q.head.client != nil {
+	if !q.head.isRead() {
 		q.writeBytes.Add(-int64(q.head.size()))
 	}
-	if !q.head.pending {
+	if q.head.needsNoCommit() {
 		q.reads.Add(-1)
 	}
 	q.head = q.head.next
@@ -96,7 +96,7 @@ func (q *requestQueue) full(maxBytes int64) bool {
 // firstWrite returns the oldest write that waits for its transaction, or nil. q.mu is held.
 func (q *requestQueue) firstWrite() *queuedRequest {
 	r := q.head
-	for r != nil && !r.isWrite() {
+	for r != nil && !r.awaitsTxn() {
 		r = r.next
 	}
 	return r
@@ -123,7 +123,7 @@ func (c *Client) enqueue(r *queuedRequest) (reads int) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	c.queue.push(r)
-	if !r.pending {
+	if r.needsNoCommit() {
 		c.startDrain()
 	}
 	return int(c.queue.reads.Load())
@@ -177,7 +177,7 @@ func (c *Client) clearQueue() {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	for r := c.queue.head; r != nil; r = r.next {
-		if r.isWrite() { // it may still be committed
+		if r.awaitsTxn() { // it may still be committed
 			c.auditUnapplied(&r.request, audit.Invoked)
 			if r.sent {
 				c.session.Adrift.Store(true) // a forwarded write of the session has an unknown outcome
@@ -216,7 +216,7 @@ func (c *Client) syncToRead(r *queuedRequest) {
 
 // headIsReady reports whether the head of the queue can be served now. c.queue.mu is held.
 func (c *Client) headIsReady() bool {
-	return c.queue.head != nil && !c.queue.head.pending && !c.srv.paused.Load()
+	return c.queue.head != nil && c.queue.head.needsNoCommit() && !c.srv.paused.Load()
 }
 
 // serveHead serves the read at the head of the queue, and removes it unless it must wait for memory. c.queue.mu is held
@@ -294,7 +294,7 @@ func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
 func (c *Client) serveReadsBefore(r *queuedRequest, v *viewer) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
-	for !r.dropped && !c.queue.head.isWrite() {
+	for !r.dropped && !c.queue.head.awaitsTxn() {
 		if c.queue.head.pending {
 			// A later write has been committed, and with it everything that was proposed before this sync.
 			c.syncToRead(c.queue.head)
@@ -323,11 +323,13 @@ func (c *Client) complete(r *queuedRequest, v *viewer, z proto.Zxid, code proto.
 			c.link.Last("")
 		}
 	}
+	// Record for letOthersPass whether other clients are writing.
 	if c.applier.wrote != 0 && z != c.applier.wrote+1 && !c.admission.overtaken.Load() {
 		c.admission.overtaken.Store(true)
 	}
 	c.applier.wrote = z
 	c.queue.pop()
+	// Serve a few cheap reads that waited for this write, and leave the rest to drain.
 	for range readsWithWrite {
 		if !c.headIsReady() || c.queue.head.operation.cost != light || c.out.Crowded() || !c.serveHeadOnApplier(v, 0) {
 			break

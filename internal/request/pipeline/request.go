@@ -30,25 +30,39 @@ type request struct {
 	submitted time.Duration // when it joined its client's queue; 0 if it has not
 }
 
-// queuedRequest is a call that has to wait: a write, a sync, or a read behind one of these.
-// While it is in a queue, the queue's mu guards the fields that change.
+// queuedRequest is a request that outlives its frame. Three fields give its kind:
+//
+//	kind                            client  write  pending  in a queue  predicates
+//	read                            nil     nil    false    yes         isRead, needsNoCommit
+//	sync                            set     nil    true     yes         isSync
+//	sync, once confirmed            set     nil    false    yes         isSync, needsNoCommit
+//	client's write                  set     set    true     yes         isClientWrite, awaitsTxn
+//	the same, refused by the role   set     set    false    yes         isClientWrite, needsNoCommit
+//	createSession of a handshake    set     set    true     no          awaitsTxn
+//	learner's or server's write     nil     set    true     no          awaitsTxn
 type queuedRequest struct {
+	// These are set before the request is queued or proposed, and are immutable afterwards. The contents of write are
+	// the exception: the leader prepares them under Pipeline.mu, and the applier reads them after the commit.
 	request
-	client    *Client          // nil for a read, a learner's request and the server's own
-	write     *prepare.Request // nil for a read or a sync
-	next      *queuedRequest
-	claim     *limiter.Claim // on the memory of a write that has asked the inputBudget
-	handedOff time.Duration  // when a write was proposed, or given to another role
-	result    responseInfo   // of a write that is applied
+	client *Client
+	write  *prepare.Request
+	claim  *limiter.Claim // on the inputBudget, if the write's frame needed one
+	weight int            // bytes that it counts for in addition to its body; see size
 
-	pending    bool // it waits for its transaction, or for the leader's answer to a sync
-	dropped    bool // it was taken out of its queue without an answer
-	sent       bool // a write was forwarded, or a createSession was forwarded or proposed
-	counted    bool // it is part of admission.outstanding
-	weight     int  // what it counts for beyond its body, in batches and in requestQueue.writeBytes
-	largeBytes int  // its part of admission.largeBytes
+	// While the request is in a queue, requestQueue.mu guards these. Otherwise Pipeline.mu does.
+	next    *queuedRequest
+	pending bool // it waits for its transaction, or for the leader to confirm a sync
+	dropped bool // it was removed from its queue without a response
+	sent    bool // it was forwarded. A leader sets this only for a createSession.
 
+	// What it holds against the limits. Whoever completes or drops the request releases it with admission.uncount.
+	counted     bool  // it is part of admission.outstanding
+	largeBytes  int   // its part of admission.largeBytes
 	commonBytes int64 // its part of inputBudget.common
+
+	// For the metrics and the slow log.
+	handedOff time.Duration // when a write was submitted or, later, proposed; written under Pipeline.mu
+	result    responseInfo  // written by the applier
 }
 
 var (
@@ -86,8 +100,14 @@ func newRead(req *request) *queuedRequest {
 	return r
 }
 
-// isWrite reports whether r waits for a transaction.
-func (r *queuedRequest) isWrite() bool { return r.pending && r.write != nil }
+func (r *queuedRequest) isRead() bool        { return r.write == nil && r.client == nil }
+func (r *queuedRequest) isSync() bool        { return r.write == nil && r.client != nil }
+func (r *queuedRequest) awaitsTxn() bool     { return r.write != nil && r.pending }
+func (r *queuedRequest) needsNoCommit() bool { return !r.pending }
+
+func (r *queuedRequest) isClientWrite() bool {
+	return r.write != nil && r.client != nil && r.op != proto.OpCreateSession
+}
 
 // A long multi costs more time than its size suggests, and other clients' writes wait behind it. So each step beyond
 // freeSteps adds stepBytes to its size.

@@ -148,6 +148,8 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 	if p.digests.RefusesClients() {
 		p.dropAll(whyDigestMismatch)
 	}
+
+	// Discard the old term's state, and start the new term.
 	p.forgetProposals()
 	p.resetSessions(grace)
 	p.current.Store(&next)
@@ -156,6 +158,7 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 		l.endAllSessions()
 	}
 
+	// Collect the pending requests in queue order, and send them again.
 	again := p.proposals.createSessions(false, anyRequest) // first, so that an upgrade precedes the write that needs it
 	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {

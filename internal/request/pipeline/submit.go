@@ -16,7 +16,7 @@ func (p *Pipeline) prevalidate(list []*queuedRequest, slot uint32) {
 		return
 	}
 	for _, r := range list {
-		if r.write != nil {
+		if !r.isSync() {
 			r.write.Examine()
 		}
 	}
@@ -43,14 +43,14 @@ func (p *Pipeline) submit(list []*queuedRequest) bool {
 			p.admission.uncount(r)
 			continue
 		}
-		if r.write != nil {
+		if !r.isSync() {
 			r.refusal = role.precheck(r)
 		}
 		if r.refusal != proto.OK {
 			p.admission.uncount(r)
 			r.pending = false
 		} else {
-			if p.opt.LocalUpgrades && r.write != nil && r.write.Ephemeral() && c.session.BeginUpgrade() {
+			if p.opt.LocalUpgrades && !r.isSync() && r.write.Ephemeral() && c.session.BeginUpgrade() {
 				batch = append(batch, p.upgrade(c.session))
 			}
 			r.counted = true
