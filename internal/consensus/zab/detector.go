@@ -162,7 +162,7 @@ func (d *failureDetector) tick() (wake time.Duration) {
 	if p.opt.posesAsOlderServer() {
 		return never
 	}
-	if p.lead != nil && p.lead.serving {
+	if p.lead != nil && p.lead.serving() {
 		d.Lead(p.now)
 	}
 	d.leaveIfReplaced()
@@ -245,7 +245,7 @@ func (d *failureDetector) retreat() {
 
 // needed reports whether the other voters would gain nothing if this leader left.
 func (l *leader) needed() bool {
-	if l.serving {
+	if l.serving() {
 		return !l.dispensable()
 	}
 	return !l.holdsUpOthers()
@@ -273,7 +273,7 @@ func (f *learner) giveUp() bool {
 // giveUp ends an elected leader's wait for a quorum that cannot come, and reports whether it has done so.
 func (l *leader) giveUp() bool {
 	p := l.p
-	if l.serving || p.opt.posesAsOlderServer() {
+	if l.serving() || p.opt.posesAsOlderServer() {
 		return false
 	}
 	mayForm := func(c *quorum.Config) bool { return c == nil || c.Quorum(l.mayJoin) || l.oracleAllowsAlone(c) }

@@ -195,7 +195,7 @@ func (d *digestCheck) tick() time.Duration {
 	if !d.Idle(p.now) {
 		wake = d.act()
 	}
-	if p.lead != nil && !p.lead.serving && d.abstains() {
+	if p.lead != nil && !p.lead.serving() && d.abstains() {
 		p.look("this server was named as the leader, but has an unresolved digest mismatch")
 	}
 	if p.stage != Broadcast {

@@ -26,7 +26,7 @@ func (f *fixedList) status() *fixedlist.Status {
 // followers returns this server and its followers, if it is a serving leader.
 func (f *fixedList) followers() []int64 {
 	l := f.p.lead
-	if l == nil || !l.serving {
+	if l == nil || !l.serving() {
 		return nil
 	}
 	ids := []int64{f.p.sid}
@@ -119,7 +119,7 @@ func (f *fixedList) report() {
 	}
 	missing := func(id int64) bool {
 		if p.lead != nil {
-			return (p.lead.serving || f.waits != "") && !p.lead.linked(id)
+			return (p.lead.serving() || f.waits != "") && !p.lead.linked(id)
 		}
 		return p.election.looking && f.stuck()
 	}

@@ -16,7 +16,7 @@ const whyTransfer = "transferring leadership"
 func (l *leader) handOver(ev HandOver) {
 	before := l.ending
 	l.ending = before || ev.Ends
-	if !l.serving || l.replacing() || !l.hasHeir() {
+	if !l.serving() || l.replacing() || !l.hasHeir() {
 		l.ending, l.p.out.Kept = before, true
 		return
 	}
@@ -61,7 +61,7 @@ func (l *leader) dispensable() bool {
 
 // tryLeave steps down once every proposal is committed and a follower has them all.
 func (l *leader) tryLeave() {
-	if !l.leaving || !l.serving || l.p.lastCommitted < l.p.last {
+	if !l.leaving || !l.serving() || l.p.lastCommitted < l.p.last {
 		return
 	}
 	left := l.hasHeir()

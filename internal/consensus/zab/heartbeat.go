@@ -32,8 +32,8 @@ func (l *leader) ping() {
 	p := l.p
 	d := &p.detector
 	l.round++
-	d.Lease.Quick = l.serving && p.opt.Quick && d.AllQuick(p.election.voters)
-	if l.serving {
+	d.Lease.Quick = l.serving() && p.opt.Quick && d.AllQuick(p.election.voters)
+	if l.serving() {
 		p.decideKeeper()
 	}
 	b := liveness.Beat{Quick: d.Lease.Quick, Deaf: d.Deafness(p.now, l.quorumHeard())}
@@ -103,7 +103,7 @@ func (l *leader) pong(f *learnerLink, k *Packet) {
 
 // renewLease advances the lease of a serving leader by the answers so far.
 func (l *leader) renewLease() {
-	if !l.serving {
+	if !l.serving() {
 		return
 	}
 	links := make([]*liveness.Downlink, 0, len(l.learners))

@@ -108,8 +108,8 @@ func TestSettledLearnerWithoutDataCountsForItsID(t *testing.T) {
 		b := discovering(t, State{Lineage: &lineage.Lineage{ID: "x", Served: true}, Committed: threeVoters()})
 		b.step(LinkUp{Link: 1})
 		b.says(1, learner.take(1)[0], ackEpoch(4, 0), packet(proto.PacketAck, epochZxid(5)))
-		if own := b.p.descent.file; !b.p.lead.serving || own.ID != "x" || own.Settled != settles {
-			t.Errorf("beside a learner of %s: serving %v, with %s", id, b.p.lead.serving, own.Encode())
+		if own := b.p.descent.file; !b.p.lead.serving() || own.ID != "x" || own.Settled != settles {
+			t.Errorf("beside a learner of %s: serving %v, with %s", id, b.p.lead.serving(), own.Encode())
 		}
 	}
 }

@@ -176,7 +176,7 @@ func (l *leader) proposeLineageID() {
 	d.save(proposal, l.newEpoch, func() {
 		l.naming.Saved()
 		l.tell()
-		if l.serving {
+		if l.serving() {
 			l.settleName()
 		}
 	})
@@ -190,7 +190,7 @@ func (l *leader) savedName(f *learnerLink, k *Packet) {
 		return
 	}
 	f.lineage.has = saved.ID
-	if l.serving {
+	if l.serving() {
 		l.settleName()
 	}
 }

@@ -61,11 +61,11 @@ func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 		return false
 	}
 	other, two := c.Partner(l.p.sid)
-	if !two || !l.serving && !l.p.election.solo && !l.p.election.lost[other] {
+	if !two || !l.serving() && !l.p.election.solo && !l.p.election.lost[other] {
 		return false
 	}
 	for _, f := range l.learners {
-		if f.sid == other && (f.stage >= ackedNewLeader || !l.serving) {
+		if f.sid == other && (f.stage >= ackedNewLeader || !l.serving()) {
 			return false
 		}
 	}
@@ -82,7 +82,7 @@ func (l *leader) continueAlone() {
 	l.checkEpochs()
 	l.checkNewLeader()
 	l.advanceCommit()
-	if l.serving && !l.alone {
+	if l.serving() && !l.alone {
 		l.alone = true
 		l.p.line(true, "leading alone: the other voter does not follow, and the oracle allows it")
 	}

@@ -323,7 +323,7 @@ func (p *Peer) received(ev Received) {
 
 // barrier starts a sync. A server that is not a serving leader fails its own, and ignores a learner's.
 func (p *Peer) barrier(ev Barrier) {
-	if p.lead != nil && p.lead.serving {
+	if p.lead != nil && p.lead.serving() {
 		p.lead.barrier(ev)
 	} else if ev.Link == 0 {
 		p.out.Failed = append(p.out.Failed, ev.Token)

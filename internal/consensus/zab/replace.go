@@ -51,7 +51,7 @@ const announceEvery = 50 * time.Millisecond
 
 func (l *leader) replace(ev Replace) {
 	p := l.p
-	if !l.serving || l.isChanging() {
+	if !l.serving() || l.isChanging() {
 		return
 	}
 	if !l.canRenew() && p.committedConfig.Quorum(l.reaches) {
@@ -126,7 +126,7 @@ func (p *Peer) tickRenewal() time.Duration {
 		return l.tickReplace()
 	case len(r.held) == 0 || p.settling:
 		return never
-	case l == nil || l.ackFrozen:
+	case l == nil || l.phase >= epochAcked:
 		p.release()
 		return never
 	case p.now >= r.at:
@@ -145,7 +145,7 @@ func (l *leader) announceRenewal() {
 		switch {
 		case !p.remote(f.sid).plain:
 			p.election.send(f.sid, p.election.current)
-		case !l.frozen && l.isNamedWithout(f.sid):
+		case l.phase < epochChosen && l.isNamedWithout(f.sid):
 			p.close(f.link, whyRestored)
 			r.held = slices.DeleteFunc(r.held, func(h *learnerLink) bool { return h == f })
 		case p.committedConfig.Quorum(l.isLinkedOrHeld):

@@ -98,7 +98,7 @@ func (b recoveryBench) state() string {
 		recovery = "no lineage"
 	}
 	switch {
-	case b.p.lead != nil && !b.p.lead.frozen:
+	case b.p.lead != nil && b.p.lead.phase < epochChosen:
 		return recovery + ", delays its epoch"
 	case b.p.lead != nil:
 		return fmt.Sprint(recovery, ", leads epoch ", b.p.lead.newEpoch)

@@ -9,7 +9,7 @@ import (
 // available is what this leader can bring a learner up to date with now.
 func (l *leader) available() History {
 	last := l.historyEnd
-	if l.serving {
+	if l.serving() {
 		last = max(l.p.lastCommitted, l.proposedBefore())
 	}
 	return l.p.historyTo(last)

@@ -6,12 +6,14 @@ package sim
 // learners save theirs, so no message orders the two.
 var epochMutants = []mutant{
 	{"leader-counts-before-acceptedEpoch", "consensus/zab", []string{
-		"	if !l.epochSaved {", "if !BUG && !l.epochSaved {",
+		"	if l.phase < epochSaved {", "if l.phase < epochSaved && !(BUG && l.phase == epochChosen) {",
+		"	l.phase = epochSaved", "if !BUG || l.phase < epochSaved { l.phase = epochSaved }",
 		"	l.afterDisk(l.beginSynchronisation)", "if BUG { l.beginSynchronisation() } else { l.afterDisk(l.beginSynchronisation) }",
 	}, aimAtEpochs, "synchronises a learner in epoch"},
 
 	{"leader-counts-before-currentEpoch", "consensus/zab", []string{
-		"	if !l.currentSaved {", "if !BUG && !l.currentSaved {",
+		"	if l.phase < currentEpochSaved {", "if l.phase < currentEpochSaved && !(BUG && l.phase == synchronising) {",
+		"	l.phase = currentEpochSaved", "if !BUG || l.phase < currentEpochSaved { l.phase = currentEpochSaved }",
 	}, aimAtEpochs, "serves a learner in epoch"},
 
 	{"learner-counts-before-acceptedEpoch", "consensus/zab", []string{

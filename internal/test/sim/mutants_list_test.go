@@ -29,7 +29,7 @@ var sessionMutants = []mutant{
 
 	// Beside earlier paddocks, the leader lets all voters go at once.
 	{"restore-loses-election", "consensus/zab", []string{
-		"!l.frozen && l.isNamedWithout(f.sid):", "!l.frozen && (BUG || l.isNamedWithout(f.sid)):",
+		"l.phase < epochChosen && l.isNamedWithout(f.sid):", "l.phase < epochChosen && (BUG || l.isNamedWithout(f.sid)):",
 	}, aimAtBackupsBesideOlder, "takes the lead from the restore"},
 
 	{"write-after-end-b87bcaf", "request/pipeline", []string{
