@@ -15,7 +15,8 @@ func (p *Peer) compare(ev Notified) {
 	if p.succession.isUnfenceable(ev.From) {
 		return // with equal lists, the replaced servers would outvote the survivors
 	}
-	if c := ev.Config; c != nil && ev.Note.Config != p.election.config && (c.Version == p.committedConfig.Version || !p.opt.Reconfig && p.managed == nil) {
+	if c := ev.Config; c != nil && ev.Note.Config != p.election.config &&
+		(c.Version == p.committedConfig.Version || !p.opt.Reconfig && p.managed == nil) {
 		// With reconfig enabled different versions are normal: the older one is about to be
 		// replaced.
 		if diff := p.committedConfig.Against(c); len(diff) > 0 {

@@ -57,7 +57,8 @@ func (p *Peer) initDetector() {
 
 func (d *failureDetector) view() liveness.View {
 	p := d.p
-	v := liveness.View{Now: p.now, RoleSince: p.tookRole, Epoch: p.epoch, Committed: p.committedConfig, Seen: p.proposedConfig, Voters: p.election.voters}
+	v := liveness.View{Now: p.now, RoleSince: p.tookRole, Epoch: p.epoch, Committed: p.committedConfig,
+		Seen: p.proposedConfig, Voters: p.election.voters}
 	switch {
 	case p.role == proto.Looking:
 		v.Role = liveness.Looking

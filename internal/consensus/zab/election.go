@@ -92,8 +92,9 @@ type election struct {
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, roundVotes: ballots{}, settledVotes: ballots{}, lost: map[int64]bool{},
 		excludes: func(int64) bool { return false }, nonVoterResponses: map[int64]nonVoterResponse{},
-		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{}, isBelowFloor: func(int64) bool { return false },
-		vetoes: func(vote) bool { return false }, echoes: func(int64) bool { return false },
+		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{},
+		isBelowFloor: func(int64) bool { return false },
+		vetoes:       func(vote) bool { return false }, echoes: func(int64) bool { return false },
 		observes: func(int64) bool { return false }}
 }
 

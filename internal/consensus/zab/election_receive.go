@@ -154,7 +154,8 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 		// last broadcast, and ask everyone again soon.
 		e.interval = e.minNotify
 		e.resendAt = min(e.resendAt, now+e.interval)
-		if l := b.leader; b.state == proto.Following && l != e.sid && l != from && !e.lost[l] && e.settledVotes[l].state != proto.Leading {
+		followsAnother := b.state == proto.Following && b.leader != e.sid && b.leader != from
+		if followsAnother && !e.lost[b.leader] && e.settledVotes[b.leader].state != proto.Leading {
 			e.send(b.leader, e.proposal)
 		}
 	}

@@ -42,7 +42,8 @@ func (l *leader) mayLead(f *learnerLink) bool {
 	if l.heirs != nil && !slices.Contains(l.heirs, f.sid) {
 		return false
 	}
-	return f.stage == sentUpToDate && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 && l.p.digest.mayInherit(f.sid)
+	return f.stage == sentUpToDate && !f.observer && c.IsVoter(f.sid) && c.Weight(f.sid) != 0 &&
+		l.p.digest.mayInherit(f.sid)
 }
 
 func (l *leader) hasHeir() bool {

@@ -81,7 +81,8 @@ const (
 )
 
 func newLearner(p *Peer, leader int64) *learner {
-	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing, lastHeard: p.now}
+	return &learner{p: p, leader: leader, server: leader, began: p.now, observer: p.role == proto.Observing,
+		lastHeard: p.now}
 }
 
 // start dials the leader. An observer may dial an observer master instead, and may wait a random time first.
@@ -111,12 +112,15 @@ func (f *learner) start() {
 // its data. (A leader with a different lineage is rejected earlier, in the election.)
 func (f *learner) handleStaleLeader(epoch int64) {
 	p := f.p
-	if p.staleLeaders++; p.staleLeaders > 2 {
-		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, but lacks the znodes that this server has from epoch %d, "+dataLossAdvice,
+	p.staleLeaders++
+	if p.staleLeaders > 2 {
+		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, "+
+			"but lacks the znodes that this server has from epoch %d, "+dataLossAdvice,
 			f.leader, epoch, p.last.Epoch())
 		return
 	}
-	p.look("the leader's epoch is older than this server's last transaction", "leader", f.leader, "epoch", epoch, "zxid", p.last)
+	p.look("the leader's epoch is older than this server's last transaction", "leader", f.leader, "epoch", epoch,
+		"zxid", p.last)
 	p.lookAt = p.now + liveness.RetryPause
 }
 
@@ -152,7 +156,8 @@ func (f *learner) linkUp(id LinkID) {
 	if f.observer {
 		pkt.Type = proto.PacketObserverInfo
 	}
-	pkt.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol, ConfigVersion: p.versionFor(f.server)})
+	pkt.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol,
+		ConfigVersion: p.versionFor(f.server)})
 	p.send(id, p.descent.withCard(pkt))
 }
 

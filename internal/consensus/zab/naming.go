@@ -167,7 +167,8 @@ func (l *leader) proposeLineageID() {
 			heard = append(heard, f.sid)
 		}
 	}
-	isQuorum := quorum.Reached(func(sid int64) bool { return slices.Contains(heard, sid) }, p.committedConfig, p.proposedConfig)
+	isQuorum := quorum.Reached(func(sid int64) bool { return slices.Contains(heard, sid) }, p.committedConfig,
+		p.proposedConfig)
 	draw := func() string { return fmt.Sprintf("%016x", p.opt.Rand.Uint64()) }
 	proposal, ok := l.naming.Propose(d.check.Card(), cards, isQuorum, l.newEpoch, draw)
 	if !ok {

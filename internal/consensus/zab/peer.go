@@ -117,7 +117,8 @@ func New(opt Options, st State) *Peer {
 	}
 	p.window.load(st.Tail, p.last)
 	p.self, _ = p.committedConfig.Member(p.sid)
-	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify, finalize: opt.Finalize})
+	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify,
+		finalize: opt.Finalize})
 	p.election.membership(p.committedConfig, p.proposedConfig)
 	p.election.echoes = p.echoes
 	p.election.observes = p.runsAsObserver
@@ -218,7 +219,8 @@ func (p *Peer) resetOut() {
 	clear(o.Disk)
 	clear(o.Send)
 	*o = Out{Close: o.Close[:0], Commit: o.Commit[:0], Disk: o.Disk[:0], Votes: o.Votes[:0], Send: o.Send[:0],
-		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0], Failed: o.Failed[:0], Log: o.Log[:0]}
+		Probe: o.Probe[:0], Requests: o.Requests[:0], Replies: o.Replies[:0], Passed: o.Passed[:0],
+		Failed: o.Failed[:0], Log: o.Log[:0]}
 }
 
 // runDueWork ends every Step. It runs each component's timers, and sets Out.Wake to the earliest next one. A component

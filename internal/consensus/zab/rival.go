@@ -13,12 +13,14 @@ import (
 // follows another leader, and that leader confirms it, there is no point in waiting for
 // initLimit.
 func (l *leader) rival(ev Notified) {
-	if wait := l.p.opt.EpochWait; wait > 0 && l.phase < epochChosen && l.p.renews() == 0 && ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committedConfig.IsVoter(ev.From) {
+	if wait := l.p.opt.EpochWait; wait > 0 && l.phase < epochChosen && l.p.renews() == 0 &&
+		ev.Note.State == proto.Looking && l.p.now > l.began+wait && l.p.committedConfig.IsVoter(ev.From) {
 		l.p.look("an expected follower has started a new election", "sid", ev.From)
 		l.p.out.Deserted = true
 		return
 	}
-	if l.phase >= synchronising || ev.Note.State != proto.Leading && ev.Note.State != proto.Following || ev.Note.PeerEpoch < l.p.currentEpoch {
+	if l.phase >= synchronising || ev.Note.State != proto.Leading && ev.Note.State != proto.Following ||
+		ev.Note.PeerEpoch < l.p.currentEpoch {
 		return
 	}
 	if l.follows == nil {

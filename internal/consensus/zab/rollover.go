@@ -19,7 +19,8 @@ func (l *leader) roll() {
 func (l *leader) rollEarly() {
 	const parts = 64
 	left := l.p.opt.CounterMax - l.proposed.Counter()
-	if l.serving() && !l.leaving && !l.commitsStopped && left < l.p.opt.CounterMax/parts && l.proposed == l.lastRound && l.p.lastCommitted == l.p.last {
+	if l.serving() && !l.leaving && !l.commitsStopped && left < l.p.opt.CounterMax/parts &&
+		l.proposed == l.lastRound && l.p.lastCommitted == l.p.last {
 		l.roll()
 	}
 	l.lastRound = l.proposed

@@ -221,7 +221,8 @@ func (r *roster) sendUpToDate(f *learnerLink) {
 
 // dropOverdue disconnects the learners that have timed out, unless this server is too busy to read their packets.
 func (r *roster) dropOverdue() {
-	if r.p.detector.Health.Busy || !slices.ContainsFunc(r.learners, func(f *learnerLink) bool { return r.overdue(f) != "" }) {
+	isOverdue := func(f *learnerLink) bool { return r.overdue(f) != "" }
+	if r.p.detector.Health.Busy || !slices.ContainsFunc(r.learners, isOverdue) {
 		return
 	}
 	for _, f := range slices.Clone(r.learners) { // drop modifies r.learners

@@ -41,7 +41,8 @@ type singleApplier func(out []byte, v tree.View, body jute.Record, n tree.Ref) [
 
 func (singleApplier) matches(s *prepare.Step, t *proto.Txn) bool { return t.Type == s.Op }
 
-func (f singleApplier) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (f singleApplier) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare.Step,
+	out []byte) ([]byte, proto.Code) {
 	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
 }
 
@@ -90,7 +91,8 @@ func (multiApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	return len(own) > 0 && len(rest) == 0
 }
 
-func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step,
+	out []byte) ([]byte, proto.Code) {
 	body := t.Body.(*proto.MultiTxn)
 	if body.Failed() {
 		return appendFailedMulti(out, body)
@@ -107,7 +109,8 @@ func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepar
 		if s := &asked.Steps[i]; s.Keeper {
 			var own []proto.SubTxn
 			own, rest = s.Effect(rest)
-			out = lookupKeeper(s.Op).apply.(keeperApplier).applyOps(w, t, own, s, found, reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op}))
+			out = reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op})
+			out = lookupKeeper(s.Op).apply.(keeperApplier).applyOps(w, t, own, s, found, out)
 			continue
 		}
 		op := rest[0]
@@ -116,7 +119,9 @@ func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepar
 		if op.Type == proto.OpCreateContainer || op.Type == proto.OpCreateTTL {
 			h.Type = proto.OpCreate2
 		}
-		out = lookup(op.Type).apply.(singleApplier)(reply.AppendMultiHeader(out, h), w.View(), op.Body, w.ApplyFound(t, op, found))
+		out = reply.AppendMultiHeader(out, h)
+		n := w.ApplyFound(t, op, found)
+		out = lookup(op.Type).apply.(singleApplier)(out, w.View(), op.Body, n)
 	}
 	return reply.AppendMultiHeader(out, proto.MultiEnd), proto.OK
 }

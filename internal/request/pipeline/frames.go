@@ -41,7 +41,8 @@ func (req *request) appendPaths(paths []string, limit int) []string {
 	case req.operation.paths == inSteps:
 		d := jute.AliasDecoder(req.body)
 		d.Limit(limit)
-		eachStep(&d, req.operation.kind == kindRead, lookupKeeper, func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
+		eachStep(&d, req.operation.kind == kindRead, lookupKeeper,
+			func(_ *operation, s *prepare.Step) { paths = append(paths, s.Path) })
 	case path != nil && (req.operation.paths == named || req.operation.paths == lookedUp):
 		paths = append(paths, unsafe.String(&path[0], len(path)))
 	}

@@ -53,7 +53,8 @@ func (p *Pipeline) Connect(c *Client, frame []byte) (ok bool, why string) {
 	p.mu.Lock()
 	if c.timeoutMs < c.connectRequest.TimeOut && p.now() >= p.nextTimeoutWarning {
 		p.nextTimeoutWarning = p.now() + 10*time.Minute // rate-limit the warning
-		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer, "requestedMs", c.connectRequest.TimeOut, "grantedMs", c.timeoutMs)
+		p.opt.Logger.Warn("a client's session timeout was reduced to maxSessionTimeout", "peer", c.Peer,
+			"requestedMs", c.connectRequest.TimeOut, "grantedMs", c.timeoutMs)
 	}
 	role := p.role()
 	ok, why = role.connect(c)
@@ -233,7 +234,8 @@ func (c *Client) refuse(why string) {
 
 // refuseNewSessions refuses the handshakes whose createSession request satisfies match. p.mu is held.
 func (p *Pipeline) refuseNewSessions(why string, match func(*queuedRequest) bool) {
-	for _, r := range p.proposals.createSessions(true, func(r *queuedRequest) bool { return r.client != nil && match(r) }) {
+	isRefused := func(r *queuedRequest) bool { return r.client != nil && match(r) }
+	for _, r := range p.proposals.createSessions(true, isRefused) {
 		r.client.refuse(why)
 		p.admission.uncount(r)
 	}

@@ -155,12 +155,14 @@ func (keeperApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	return len(own) > 0 && len(rest) == 0
 }
 
-func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code) {
+func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step,
+	out []byte) ([]byte, proto.Code) {
 	return e.applyOps(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
 }
 
 // applyOps applies the operations that s was turned into, and appends the response body.
-func (e keeperApplier) applyOps(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found, out []byte) []byte {
+func (e keeperApplier) applyOps(w tree.Writer, t *proto.Txn, ops []proto.SubTxn, s *prepare.Step, found tree.Found,
+	out []byte) []byte {
 	for _, op := range ops {
 		w.ApplyFound(t, op, found) // found is empty if there are several operations
 	}

@@ -123,7 +123,8 @@ func (l *learner) resume(c *Client) bool {
 // Revalidated delivers the leader's response to Uplink.Revalidate.
 func (p *Pipeline) Revalidated(session int64, valid bool) {
 	p.asLearner(func(*learner) {
-		switch i := slices.IndexFunc(p.resumes, func(res *resume) bool { return res.c.connectRequest.SessionID == session && !res.valid }); {
+		waits := func(res *resume) bool { return res.c.connectRequest.SessionID == session && !res.valid }
+		switch i := slices.IndexFunc(p.resumes, waits); {
 		case i < 0:
 		case valid:
 			p.resumes[i].valid = true

@@ -256,5 +256,6 @@ func (l *Leases) isolated() bool { return l.enabled.Load() && l.UntilIsolated() 
 func (l *Leases) cutOff(minTimeout time.Duration) bool {
 	const hiccup = 2 * time.Second
 	contact := l.last()
-	return l.enabled.Load() && l.now() >= max(contact.Heard, contact.Since)+max(hiccup, l.tick, clientReadTimeout(minTimeout))
+	limit := max(hiccup, l.tick, clientReadTimeout(minTimeout))
+	return l.enabled.Load() && l.now() >= max(contact.Heard, contact.Since)+limit
 }

@@ -24,7 +24,8 @@ var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 //
 // To return the same errors as Apache ZooKeeper, the first step decides whether all steps must be reads or writes
 // (firstReads). Only at the end is that compared with reads.
-func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation, yield func(*operation, *prepare.Step)) proto.Code {
+func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation,
+	yield func(*operation, *prepare.Step)) proto.Code {
 	s, firstReads := stepPool.Get().(*prepare.Step), reads
 	defer stepPool.Put(s)
 	for n := 0; ; n++ {
@@ -43,7 +44,8 @@ func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation, yie
 			firstReads = entry.part != nil
 		}
 		s.Op, s.Prepare = h.Type, entry.prepare
-		switch entry.step(s, d); {
+		entry.step(s, d)
+		switch {
 		case d.Err() != nil, s.Refusal == proto.OK && firstReads != (entry.part != nil):
 			return proto.ErrMarshalling
 		case s.Refusal != proto.OK:

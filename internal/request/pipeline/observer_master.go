@@ -17,7 +17,8 @@ import (
 func (p *Pipeline) Relay(from, session int64, op proto.OpCode, pass func()) (late bool) {
 	p.asLearner(func(*learner) {
 		s := p.sessions.Get(session)
-		if late = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from)); late {
+		late = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from))
+		if late {
 			p.opt.Logger.Warn("rejected a request forwarded by an observer: the session has moved to another server",
 				"from", from, "session", proto.SessionID(session), "op", op)
 		} else {

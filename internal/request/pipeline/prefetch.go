@@ -26,7 +26,8 @@ func (c *Client) warm(v *viewer, frames []byte) {
 		if len(frame) < headerLen {
 			break
 		}
-		if path, entry := firstPath(frame[headerLen:]), lookup(opOf(frame)); path != nil && entry.paths == lookedUp && entry.kind == kindRead {
+		path, entry := firstPath(frame[headerLen:]), lookup(opOf(frame))
+		if path != nil && entry.paths == lookedUp && entry.kind == kindRead {
 			paths = append(paths, path)
 		}
 	}

@@ -305,7 +305,8 @@ func (c *Client) serveReadsBefore(r *queuedRequest, v *viewer) {
 
 // complete responds to the write r, which the applier has just applied, and removes it from the queue. It reports false
 // if r had been dropped.
-func (c *Client) complete(r *queuedRequest, v *viewer, z proto.Zxid, code proto.Code, record []byte, now time.Duration) bool {
+func (c *Client) complete(r *queuedRequest, v *viewer, z proto.Zxid, code proto.Code, record []byte,
+	now time.Duration) bool {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
 	switch {

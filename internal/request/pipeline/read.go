@@ -120,7 +120,8 @@ func (c *Client) send(req *request, z proto.Zxid, code proto.Code, record []byte
 	if req.operation.kind != kindWrite || req.refusal != proto.OK { // logSlowWrites handles the other writes
 		c.logSlowRead(req, responseInfo{code, reply.HeaderLen + len(record)}, now, now)
 	}
-	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: req.xid, Op: req.op, Zxid: z, Code: code, Received: req.received, Sent: now})
+	c.out.End(append(c.out.Begin(), record...), &reply.Header{Xid: req.xid, Op: req.op, Zxid: z, Code: code,
+		Received: req.received, Sent: now})
 }
 
 // deferredWork is what serveRead leaves for its caller to do after releasing the view and all locks. It is a struct,

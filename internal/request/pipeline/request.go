@@ -165,7 +165,8 @@ func acceptedFromOwner(t *proto.Txn) bool {
 		}
 	}
 	switch code {
-	case proto.ErrSessionMoved, proto.ErrSessionExpired, proto.ErrBadArguments, proto.ErrMarshalling, proto.ErrUnimplemented:
+	case proto.ErrSessionMoved, proto.ErrSessionExpired, proto.ErrBadArguments,
+		proto.ErrMarshalling, proto.ErrUnimplemented:
 		return false
 	}
 	return t.Type != proto.OpCreateSession && t.Type != proto.OpCloseSession

@@ -82,8 +82,9 @@ func (p *Pipeline) tryResume(res *resume) {
 		return
 	}
 	// Look for a later handshake too. It has not become the owner if this learner did not know the session yet.
-	superseded := res.superseded || slices.ContainsFunc(p.resumes[slices.Index(p.resumes, res)+1:], func(later *resume) bool {
-		return later.c.connectRequest.SessionID == s.ID()
+	later := p.resumes[slices.Index(p.resumes, res)+1:]
+	superseded := res.superseded || slices.ContainsFunc(later, func(other *resume) bool {
+		return other.c.connectRequest.SessionID == s.ID()
 	})
 	p.endResume(res)
 	if superseded || s.Owner() != nil {

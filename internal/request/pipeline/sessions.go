@@ -34,7 +34,8 @@ func (c *Client) recordIfTimedOut(s *session.Session) {
 // expired counts and logs the expiry of a session. A local session, which needs no transaction, is also removed.
 func (p *Pipeline) expired(s *session.Session) {
 	p.counts.Expired.Add(1)
-	p.opt.Logger.Info("session expired", "session", proto.SessionID(s.ID()), "timeout", time.Duration(s.Timeout())*time.Millisecond)
+	p.opt.Logger.Info("session expired", "session", proto.SessionID(s.ID()),
+		"timeout", time.Duration(s.Timeout())*time.Millisecond)
 	if s.Ended() {
 		p.endSession(s)
 	}

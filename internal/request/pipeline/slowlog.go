@@ -44,7 +44,8 @@ func (s *shared) tooLong(took time.Duration) bool {
 // logSlowRead logs a request that needed no transaction, if it was slow. Its response was built from began to ended.
 func (c *Client) logSlowRead(req *request, e responseInfo, began, ended time.Duration) {
 	if c.srv.tooLong(req.took(ended)) && req.operation.kind != kindPing { // a ping is slow only because other requests are
-		c.logSlow(req, c.session.ID(), e, phase{"queue", cmp.Or(req.submitted, began)}, phase{"session_queue", began}, phase{"build", ended})
+		c.logSlow(req, c.session.ID(), e, phase{"queue", cmp.Or(req.submitted, began)}, phase{"session_queue", began},
+			phase{"build", ended})
 	}
 }
 
@@ -68,7 +69,8 @@ func (c *Client) logSlowDropped(r *queuedRequest) {
 	}
 	frameGone := r.keeperRead != nil && c.srv.stopped.Load() // its reader may have exited and reused the frame
 	if c.srv.tooLong(r.took(now)) && r.operation.kind != kindPing && !frameGone {
-		c.logSlow(&r.request, c.session.ID(), responseInfo{code: proto.ErrConnectionLoss}, phase{"queue", r.submitted}, phase{last, now})
+		c.logSlow(&r.request, c.session.ID(), responseInfo{code: proto.ErrConnectionLoss}, phase{"queue", r.submitted},
+			phase{last, now})
 	}
 }
 

@@ -60,7 +60,8 @@ func (c *Client) RecordRefusal(kind usage.RefusalKind, detail string) {
 func (s *shared) recordRefusal(kind usage.RefusalKind, addr, detail string) {
 	s.refusalsMu.Lock()
 	defer s.refusalsMu.Unlock()
-	s.refusals[kind] = usage.Refusal{Count: s.refusals[kind].Count + 1, Time: s.opt.Scheduler.Now(), Addr: addr, Detail: detail}
+	s.refusals[kind] = usage.Refusal{Count: s.refusals[kind].Count + 1, Time: s.opt.Scheduler.Now(), Addr: addr,
+		Detail: detail}
 }
 
 // Refusals returns the refusals since the start.

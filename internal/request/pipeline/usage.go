@@ -60,7 +60,8 @@ func (c *Client) recordHandshake(h *reply.Header, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
 		body := make([]byte, 45-headerLen) // only the size matters: that of a typical ConnectRequest
 		if weight := r.Draw(len(body)+out, rand.Uint64()); weight > 0 {
-			c.sample(r, weight, &request{op: proto.OpCreateSession, operation: createSession, body: body, received: h.Received}, out)
+			c.sample(r, weight, &request{op: proto.OpCreateSession, operation: createSession, body: body,
+				received: h.Received}, out)
 		}
 	}
 }
@@ -69,7 +70,8 @@ func (c *Client) recordHandshake(h *reply.Header, out int) {
 func (c *Client) recordEvent(path string, out int) {
 	if r := c.srv.recorder.Load(); r != nil {
 		if weight := r.Draw(out, rand.Uint64()); weight > 0 {
-			s := usage.Sample{Weight: weight, Op: proto.OpNotification, Session: c.session.ID(), Peer: c.Peer, Out: out, Sent: c.srv.now()}
+			s := usage.Sample{Weight: weight, Op: proto.OpNotification, Session: c.session.ID(), Peer: c.Peer, Out: out,
+				Sent: c.srv.now()}
 			r.Add(&s, path)
 		}
 	}

@@ -78,7 +78,8 @@ func (n *node) serveRequests(list []zab.Forwarded) {
 			n.view.syncs(f.Link, 1)
 			n.events.put(zab.Barrier{Link: f.Link})
 		default:
-			writes = append(writes, pipeline.ForwardedRequest{From: f.Sid, Session: sessionOf(p), Cxid: cxidOf(p), Op: opOf(p), Body: p.Data[requestHead:], IDs: p.Auth})
+			writes = append(writes, pipeline.ForwardedRequest{From: f.Sid, Session: sessionOf(p), Cxid: cxidOf(p),
+				Op: opOf(p), Body: p.Data[requestHead:], IDs: p.Auth})
 		}
 	}
 	propose()

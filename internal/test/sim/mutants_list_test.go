@@ -97,7 +97,7 @@ var sessionMutants = []mutant{
 	}, aimAtLateFollowers, "lacks the znodes"},
 
 	{"late-write-behind-an-observer", "request/pipeline", []string{
-		"!s.Claim(member(from)); late {", "!s.Claim(member(from)) && !BUG; late {",
+		"!s.Claim(member(from))", "!s.Claim(member(from)) && !BUG",
 	}, aimAtRelays(false), "was committed after"},
 
 	{"late-write-of-a-local-session", "request/pipeline", []string{
