@@ -50,6 +50,8 @@ func (g callGraph) add(caller string, body ast.Node) {
 	})
 }
 
+var readerEntryPoints = []string{"Serve", "ReserveFrame", "SubmitWrites"}
+
 // reach returns a call chain to each name that a Reader reaches without entering one of the functions in stop.
 func (g callGraph) reach(stop []string) map[string]string {
 	chains := map[string]string{}
@@ -62,7 +64,7 @@ func (g callGraph) reach(stop []string) map[string]string {
 			}
 		}
 	}
-	visit("Reader", []string{"Serve", "ReserveFrame", "Propose"})
+	visit("Reader", readerEntryPoints)
 	return chains
 }
 
@@ -95,6 +97,11 @@ func parseGates(t *testing.T) (calls callGraph, gates []string) {
 
 func TestReaderWaitsOnlyAtGates(t *testing.T) {
 	calls, gates := parseGates(t)
+	for _, name := range append([]string{"wait"}, readerEntryPoints...) {
+		if calls[name] == nil {
+			t.Fatalf("the package has no function %s; if it was renamed, update this test", name)
+		}
+	}
 	reached := calls.reach(nil)
 	for _, blocking := range []string{"<-", "Sleep", "Wait", "WaitRoom", "WaitPartRoom", "Reserve"} {
 		if chain := reached[blocking]; chain != "" {
