@@ -14,6 +14,7 @@ type application struct {
 	variable string // of the environment, if one names the servers
 	chroot   string // created before the daemons start
 	ledgers  string // the workload class that extends Ledgers, if there is one
+	ownACLs  int    // how many of its znodes have another ACL than the open one by default
 
 	// What docs/operate/applications.md asks of the servers.
 	zooCfg    string
@@ -21,7 +22,7 @@ type application struct {
 	maxBuffer string // a flag for all servers and clients
 
 	timeout     time.Duration // of the sessions that the daemons ask for
-	leads       string        // a daemon logs this each time that it becomes the leader
+	leads       string        // a pattern that a daemon logs each time that it becomes the leader
 	recovers    []string      // patterns for the log lines of the application's other failovers
 	onReconnect reaction
 }
@@ -34,6 +35,7 @@ const (
 	keepsRole   reaction = iota
 	resumesRole          // it steps down, and becomes the leader again
 	mayLoseRole
+	opensSession // it abandons the old one
 )
 
 // A daemon is a process on a host of its own.
@@ -57,6 +59,22 @@ var clickhouse = application{
 	name:    "clickhouse",
 	daemons: []daemon{{"ch1", clickhouseServer, clickhouseReady}, {"ch2", clickhouseServer, clickhouseReady}},
 	ledgers: "Client",
+}
+
+const (
+	libraryNode  = "/bin/sh library.sh"
+	libraryReady = "The node serves"
+)
+
+// clickhouseLibrary is a current ClickHouse, because Debian's cannot use TLS with ZooKeeper. It has no leader, so the
+// node that started last counts as one.
+var clickhouseLibrary = application{
+	name:        "clickhouse",
+	daemons:     []daemon{{"ch1", libraryNode, libraryReady}, {"ch2", libraryNode, libraryReady}},
+	ledgers:     "Maps",
+	zooCfg:      "keeper.features=true",
+	leads:       libraryReady,
+	onReconnect: opensSession,
 }
 
 var dubbo = application{
@@ -90,6 +108,18 @@ var flink = application{
 	recovers: []string{"Job .* switched from state [A-Z]+ to RUNNING"},
 }
 
+var flinkApplication = application{
+	name: "flink",
+	daemons: []daemon{
+		{"jobs1", "Application", jobManagerReady},
+		{"jobs2", "Application", jobManagerReady},
+		flink.daemons[2],
+	},
+	zooCfg:   flink.zooCfg,
+	leads:    flink.leads,
+	recovers: flink.recovers,
+}
+
 const (
 	resourceManager      = "org.apache.hadoop.yarn.server.resourcemanager.ResourceManager"
 	resourceManagerReady = "Transitioned to active state|Already in standby state"
@@ -101,6 +131,7 @@ var hadoop = application{
 		{"manager1", resourceManager, resourceManagerReady},
 		{"manager2", resourceManager, resourceManagerReady},
 	},
+	ownACLs:   1, // the root of its state, to fence the former leader
 	maxBuffer: raisedMaxBuffer,
 	timeout:   10 * time.Second,
 	leads:     "Transitioned to active state",
@@ -163,13 +194,25 @@ var kafkaInChroot = application{
 	leads:   kafka.leads,
 }
 
+// kafkaTenant gets its chroot from the manual.
+var kafkaTenant = application{
+	name: "kafka",
+	daemons: []daemon{
+		{"broker1", broker + " --override broker.id=1", brokerReady},
+		{"broker2", broker + " --override broker.id=2", brokerReady},
+	},
+	ledgers: "Topics",
+	leads:   kafka.leads,
+}
+
 const patroniReady = `no action\. I am`
 
-// patroni has only recovery drills here. Its faults are in interop/patroni.
+// patroni is not in applications, because its faults are in interop/patroni.
 var patroni = application{
 	name:    "patroni",
 	daemons: []daemon{{"pg1", "/bin/sh start.sh", patroniReady}, {"pg2", "/bin/sh start.sh", patroniReady}},
 	ledgers: "Client",
+	leads:   "initialized a new cluster|promoted self to leader",
 }
 
 const solrNode = "-Djetty.port=8983 -Dsolr.solr.home=. -Dsolr.install.dir=/run/site/shared Node"
@@ -197,6 +240,15 @@ var solrInChroot = application{
 		{"solr2", "-Dhost=solr2 " + chrootSolrNode, "The node serves"},
 	},
 	chroot:   "/solr",
+	ledgers:  "Indexes",
+	leads:    solr.leads,
+	recovers: solr.recovers,
+}
+
+// solrTenant gets its servers and its chroot from the manual.
+var solrTenant = application{
+	name:     "solr",
+	daemons:  solr.daemons,
 	ledgers:  "Indexes",
 	leads:    solr.leads,
 	recovers: solr.recovers,

@@ -92,7 +92,9 @@ func (s *site) expectNoHarm(o outcome) {
 		return
 	}
 	for id, one := range o.lost {
-		s.t.Errorf("the session 0x%s of %s is lost", id, one.addr)
+		if s.app.onReconnect != opensSession {
+			s.t.Errorf("the session 0x%s of %s is lost", id, one.addr)
+		}
 	}
 	if o.terms > 0 && s.app.onReconnect == keepsRole {
 		s.t.Errorf("the application elected a leader %d times", o.terms)

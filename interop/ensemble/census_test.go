@@ -98,11 +98,13 @@ func (s *site) lostSessions() sessions {
 }
 
 // sessionOf returns an open session that has ephemeral znodes of a daemon. It is the same one each time.
+// ClickHouse's library has one session, and no ephemeral znodes.
 func (s *site) sessionOf(h *host) *session {
 	s.t.Helper()
 	best := ""
 	for id, one := range s.sessions {
-		if one.open && one.ephemerals && one.addr == s.lab.addr(h.id) {
+		matters := one.ephemerals || s.app.onReconnect == opensSession
+		if one.open && matters && one.addr == s.lab.addr(h.id) {
 			best = max(best, id)
 		}
 	}

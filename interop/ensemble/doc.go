@@ -21,6 +21,9 @@
 //	census_test.go     counts the application's sessions
 //	operator_test.go   runs the commands of docs/operate/recover-application.md and docs/operate/rebuild-znodes.md
 //	guide_test.go      runs those of docs/operate/production.md and docs/security/running-ensemble.md
+//	tenants_test.go    says how each application fails over and shuts down on the production guide's cluster
+//	rows_test.go       gives it the settings of its row in docs/operate/applications.md
+//	limits_test.go     chooses its limits as that page advises, and finds refusals
 //
 // The other files are scenarios. Run them with `interop/run ensemble`, which lists their requirements.
 // Plain `go test` tests only the checks.

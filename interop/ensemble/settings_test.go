@@ -15,6 +15,8 @@ import (
 	"testing"
 )
 
+const applicationsPage = "../../docs/operate/applications.md"
+
 // TestApplicationsTable holds the first table of docs/operate/applications.md to the tests: each application has
 // a row, and each version and setting in a row is one that the application's tests use.
 func TestApplicationsTable(t *testing.T) {
@@ -27,7 +29,6 @@ func TestApplicationsTable(t *testing.T) {
 		sources[app.name] += fmt.Sprintln(app, app.serverSettings()) + textOf(t, "../applications/"+app.name)
 	}
 	row := regexp.MustCompile(`(?m)^\| (\w+) (\d[\d.]*)(.*)$`)
-	code := regexp.MustCompile("`([^`]+)`")
 	versions, _ := applicationsTables(t)
 	for _, m := range row.FindAllStringSubmatch(versions, -1) {
 		name, version := strings.ToLower(m[1]), m[2]
@@ -37,7 +38,7 @@ func TestApplicationsTable(t *testing.T) {
 		if !strings.Contains(source, version) {
 			t.Errorf("no test runs %s %s", name, version)
 		}
-		for _, setting := range code.FindAllStringSubmatch(m[3], -1) {
+		for _, setting := range codeSpan.FindAllStringSubmatch(m[3], -1) {
 			if !settingPattern(setting[1]).MatchString(source) {
 				t.Errorf("no test of %s uses %s", name, setting[0])
 			}
@@ -48,14 +49,16 @@ func TestApplicationsTable(t *testing.T) {
 	}
 }
 
-// TestSecuredApplicationsTable checks that the page's second table marks exactly the tested applications as tested.
+// TestSecuredApplicationsTable checks that the page's second table marks exactly the tested applications as tested,
+// and that the test can follow their rows.
 func TestSecuredApplicationsTable(t *testing.T) {
 	_, table := applicationsTables(t)
 	var marked, tested []string
-	for _, m := range regexp.MustCompile(`(?m)^\| (\w+).*\| Yes \|$`).FindAllStringSubmatch(table, -1) {
+	for _, m := range regexp.MustCompile(`(?m)^\| (\w+).*\| Yes[^|]* \|$`).FindAllStringSubmatch(table, -1) {
 		marked = append(marked, strings.ToLower(m[1]))
 	}
-	for _, app := range isolated {
+	for _, app := range tenants {
+		readRow(t, app.name)
 		tested = append(tested, app.name)
 	}
 	marked = slices.Compact(marked)
@@ -66,7 +69,7 @@ func TestSecuredApplicationsTable(t *testing.T) {
 
 // applicationsTables returns the page up to its second table, and the rest.
 func applicationsTables(t *testing.T) (versions, secured string) {
-	versions, secured, _ = strings.Cut(textOf(t, "../../docs/operate/applications.md"), "| Application | Chroot |")
+	versions, secured, _ = strings.Cut(textOf(t, applicationsPage), "| Application | Chroot |")
 	return versions, secured
 }
 

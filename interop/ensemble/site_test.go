@@ -33,8 +33,9 @@ type site struct {
 // A host runs one process, with a name, an address and a directory of its own.
 type host struct {
 	daemon
-	id   int              // in the lab
-	proc *process.Process // nil: no process
+	id    int              // in the lab
+	flags string           // for its JVM; they override tlsFlags
+	proc  *process.Process // nil: no process
 }
 
 // siteDir is a link to the directory of the site, so that the applications' settings can name it. The run
@@ -136,10 +137,10 @@ func (s *site) launch(h *host) {
 	must(s.t, err)
 	args := strings.Fields(h.command)
 	if !filepath.IsAbs(args[0]) {
-		args = slices.Insert(args, 0, "java")
+		// In the environment, these flags would also reach child processes, such as Storm's workers.
+		args = strings.Fields("java " + s.tlsFlags + " " + h.flags + " " + h.command)
 	}
 	options := fmt.Sprintf("@%[1]s/jvm.options -Duser.home=%[1]s -Djava.io.tmpdir=%[1]s %s", dir, s.app.maxBuffer)
-	options += " " + s.tlsFlags
 	cmd := s.commandOn(h, args...)
 	cmd.Env = append(cmd.Env, "JDK_JAVA_OPTIONS="+options, "CLASSPATH="+dir+":"+string(jars))
 	if s.app.variable != "" {
@@ -181,10 +182,10 @@ func (s *site) waitFor(what string, is func() bool) {
 
 // active returns the daemon that last became the application's leader, or nil. Log lines begin with the time.
 func (s *site) active() (active *host) {
-	latest := ""
+	leads, latest := regexp.MustCompile(s.app.leads), ""
 	for _, h := range s.hosts {
 		for line := range strings.Lines(h.read("log")) {
-			if strings.Contains(line, s.app.leads) && line > latest {
+			if line > latest && leads.MatchString(line) {
 				active, latest = h, line
 			}
 		}

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /** A unit is an insert of 20 rows into each replicated table. The table "quorum" is written with insert_quorum. */
 public class Client extends Ledgers {
-    private static final List<String> REPLICAS = List.of("ch1", "ch2");
+    static final List<String> REPLICAS = List.of("ch1", "ch2");
     private static final int ROWS = 20;
 
     private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -58,7 +58,7 @@ public class Client extends Ledgers {
         return query(REPLICAS.get(1), "", select).lines().filter(first::contains).collect(Collectors.toSet());
     }
 
-    private String query(String replica, String settings, String sql) throws Exception {
+    String query(String replica, String settings, String sql) throws Exception {
         var request = HttpRequest.newBuilder(URI.create("http://" + replica + ":8123/?" + settings))
                 .timeout(Duration.ofSeconds(90))
                 .POST(HttpRequest.BodyPublishers.ofString(sql))

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import org.apache.flink.streaming.api.functions.source.SourceFunction;
 /** A unit is a record in the state of a job. It is acknowledged once ZooKeeper points to a checkpoint with it. */
 public class Client extends Workload {
     private static final Path LAST_CHECKPOINT = SHARED.resolve("last-checkpoint");
+    private static final Path END_OF_INPUT = SHARED.resolve("end-of-input");
 
     public static void main(String[] args) throws Exception {
         if (isFirstStart()) {
@@ -50,7 +52,7 @@ public class Client extends Workload {
 
         @Override
         public void run(SourceContext<String> context) throws InterruptedException {
-            while (!cancelled) {
+            while (!cancelled && !Files.exists(END_OF_INPUT)) {
                 synchronized (context.getCheckpointLock()) {
                     Inbox.waiting().forEach(context::collect);
                 }

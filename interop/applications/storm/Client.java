@@ -30,7 +30,7 @@ import org.apache.storm.utils.Utils;
 
 /** A unit is a tuple that a topology has processed, and the level of a logger, which Nimbus keeps in ZooKeeper. */
 public class Client extends Workload {
-    private static final String TOPOLOGY = "ledger";
+    static final String TOPOLOGY = "ledger";
     private static final Path UNITS = SHARED.resolve("units");
 
     private final Map<String, Object> config = Utils.readStormConfig();
