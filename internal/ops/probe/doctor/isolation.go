@@ -25,6 +25,9 @@ type isolation struct {
 	cfg      *config.Config
 }
 
+const adviceLockedOut = "Add the application to the ACL. If the children belong to different applications, " +
+	"close every child's ACL instead, and then also list PATH/*."
+
 // listedFaults are the ways in which a listed znode can fail to protect its application.
 var listedFaults = []struct {
 	level   string
@@ -35,9 +38,9 @@ var listedFaults = []struct {
 	{warning, isolation.anyoneChanges, "that anyone can change",
 		"Restrict their ACLs to their applications. For programs that open them again, see docs/security/isolation.md."},
 	{warning, isolation.locksOut, "that are read-only, so only a superuser can write below them",
-		"Add the application to the ACL. If the children belong to different applications, also list PATH/*."},
+		adviceLockedOut},
 	{warning, isolation.locksOutOwners, "whose ACL locks out the identities that may write a child",
-		"If the children belong to different applications, also list PATH/*. Otherwise add the identities to the ACL."},
+		adviceLockedOut},
 	{warning, isolation.hasOpenParent, "in whose parent anyone can create znodes",
 		"Make the parent read-only. Otherwise any client can create a missing listed znode with its own ACL."},
 	{warning, isolation.mayVanish, "that are container or TTL znodes, and vanish with their ACL once they are empty",
@@ -168,12 +171,15 @@ func (in isolation) anyoneReads(r tree.Ref) bool {
 func allowsChanges(entry proto.ACL) bool { return entry.Perms&permsToChange != 0 }
 
 // locksOut reports whether r is read-only, although the ACL of a child that is not listed allows changes.
+// Entries for superusers do not count, but a znode with no other entry is meant for them alone.
 func (in isolation) locksOut(r tree.Ref) bool {
-	if slices.ContainsFunc(in.ACL(r), allowsChanges) {
+	letsOthersChange := func(entry proto.ACL) bool { return allowsChanges(entry) && !in.isSuperuser(entry) }
+	isForOthers := func(entry proto.ACL) bool { return !in.isSuperuser(entry) }
+	if slices.ContainsFunc(in.ACL(r), letsOthersChange) || !slices.ContainsFunc(in.ACL(r), isForOthers) {
 		return false
 	}
 	for child := range in.EachChild(r) {
-		if slices.ContainsFunc(in.ACL(child), allowsChanges) && !in.isListed(child) {
+		if slices.ContainsFunc(in.ACL(child), letsOthersChange) && !in.isListed(child) {
 			return true
 		}
 	}

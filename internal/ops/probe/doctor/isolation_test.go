@@ -22,6 +22,9 @@ func TestIsolation(t *testing.T) {
 		scheme, name, _ := strings.Cut(id, ":")
 		acls[strings.TrimSuffix(name, ":x")] = []zk.ACL{{Perms: zk.PermAll, Scheme: scheme, ID: name}}
 	}
+	acls["published"] = append(acls["root"], zk.ReadACL...)
+	const withRoot = "acl.subtrees=/* DigestAuthenticationProvider.superDigest=root:x"
+	const readable = "note " + listed + "that anyone can read"
 	const locksOut = "warning " + listed + "whose ACL locks out .*: /teams$"
 	const unlisted = "warning config .*does not list these closed znodes.*: /b$"
 	for name, tc := range map[string]struct {
@@ -49,8 +52,11 @@ func TestIsolation(t *testing.T) {
 		"every address": {"/shop=0.0.0.0/0 /=read", "acl.subtrees=/*",
 			[]string{"warning " + listed + "that anyone can change: /shop$"}},
 		"overlapping addresses": {"/shop=shop /shop/a=127.0.0.0/8 /=read", "acl.subtrees=/*", nil},
-		"a child of the superuser": {"/shop=a /shop/a=a /shop/b=root /=read",
-			"acl.subtrees=/* DigestAuthenticationProvider.superDigest=root:x", nil},
+		"only the superuser can write the parent": {"/teams=published /teams/a=open /=read", withRoot,
+			[]string{"warning " + listed + "that are read-only.*: /teams$", readable}},
+		"the superuser publishes a subtree": {"/t=published /t/a=published /=read", withRoot, []string{readable}},
+		"a subtree of the superuser":        {"/t=root /t/a=open /=read", withRoot, nil},
+		"a child of the superuser":          {"/shop=a /shop/a=a /shop/b=root /=read", withRoot, nil},
 		"missing": {"/=read", "acl.subtrees=/shop,/teams/*",
 			[]string{"warning " + listed + "that do not exist: /shop, /teams$"}},
 		"open":   {"/shop=open /=read", "acl.subtrees=/*", []string{"warning " + listed + "that anyone can change: /shop$"}},

@@ -13,10 +13,10 @@ import (
 // locksOutOwners reports whether the listed znode r has writers, but refuses those of a child that is not listed.
 //
 // One client can have identities of several schemes, as when it uses SASL below a chroot that needs its certificate.
-// Writers of another scheme therefore count only if the children have different ones, as in a shared parent.
+// Writers of another scheme therefore count only if the children's writers differ, as in a shared parent.
 func (in isolation) locksOutOwners(r tree.Ref) bool {
 	admitted := writersOf(in.ACL(r))
-	if len(admitted) == 0 || in.anyoneChanges(r) { // other faults cover these
+	if len(admitted) == 0 || in.anyoneChanges(r) || in.locksOut(r) { // other faults cover these
 		return false
 	}
 	var firstOwners []proto.ACL
