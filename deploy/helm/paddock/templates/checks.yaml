@@ -143,7 +143,7 @@
   {{- end -}}
 {{- end -}}
 
-{{- /* A new value of configuration replaces all its lines. A key counts as kept if any value decides on it. */ -}}
+{{- /* A new value of configuration replaces all its lines. A key counts as kept if the new values set it, even to off. */ -}}
 {{- $loginDecided := or $loginGiven $demands.login -}}
 {{- $decided := dict
     "admin.operatorsOnly" (kindIs "bool" $v.admin.operatorsOnly)
@@ -152,7 +152,7 @@
     "quorum.auth.learnerRequireSasl" (kindIs "bool" $v.auth.quorum.enabled)
     "quorum.auth.serverRequireSasl" (kindIs "bool" $v.auth.quorum.enabled)
     "sslQuorum" (kindIs "bool" $v.tls.quorum.enabled) -}}
-{{- /* The chart's own default for this key is no decision. */ -}}
+{{- /* Ignore the chart's own default for this key. */ -}}
 {{- if not (tpl ($v.configuration | default "") . | regexMatch `(?m)^\s*admin\.control\.enabled\s*=`) -}}
   {{- $_ := unset $settings "admin.control.enabled" -}}
 {{- end -}}

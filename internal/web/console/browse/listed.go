@@ -11,7 +11,7 @@ import (
 	"paddock/zk"
 )
 
-// listedAncestor returns the full path of the znode whose ACL acl.subtrees also applies to at, or "".
+// listedAncestor returns the nearest ancestor of the path at that acl.subtrees lists, with any chroot, or "".
 // It uses only the setting and the path, so it does not reveal which znodes exist.
 func (r request) listedAncestor(at string) (listed string, known bool) {
 	subtrees, known := r.Ensemble.Subtrees(r.Context(), r.client.Server())
