@@ -35,7 +35,7 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
 	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1,
-		"paddock: warning: existing znodes are opened to everyone*: /config/db",
+		"paddock: warning: existing ACLs are opened to everyone*: /config/db",
 		"paddock: stopped after 0 of 2 *whom the ACL allows*")
 }
 

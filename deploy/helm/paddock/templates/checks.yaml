@@ -165,6 +165,6 @@
   {{- end -}}
 {{- end -}}
 {{- with $lost -}}
-  {{- fail (printf "%s: the running servers have this, and the values leave it out. A new configuration or jvmFlags replaces the earlier one, even with --reset-then-reuse-values, so repeat what it contained. To drop it on purpose, add to configuration: %s"
+  {{- fail (printf "%s: the running servers have this, and the values leave it out. A new configuration or jvmFlags replaces the earlier one, even with --reset-then-reuse-values, so repeat what it contained. For a value in a Secret of extraEnvVarsSecret, write KEY=$(VARIABLE). To drop it on purpose, add to configuration: %s"
       (join ", " .) (join ", " $offLines)) -}}
 {{- end -}}

@@ -174,7 +174,7 @@ func opens(list []zk.ACL, withheldBefore int32) bool {
 }
 
 // WarnReopened is the warning about znodes for which Reopens is true.
-const WarnReopened = "existing znodes are opened to everyone, with their subtrees if acl.subtrees lists them"
+const WarnReopened = "existing ACLs are opened to everyone, which opens the subtree of a znode in acl.subtrees"
 
 // Reopens reports whether replacing the ACL old with list gives world:anyone a permission.
 func Reopens(old, list []zk.ACL) bool { return acl.PermsOfWorld(list)&^acl.PermsOfWorld(old) != 0 }
