@@ -37,6 +37,15 @@ var runbooks = []runbook{
 	{"to-one-and-back", listOf(1, 2, 3), listOf(1, 2, 3)},
 }
 
+// oracleRunbooks change a pair whose oracle lets server 1 lead alone. No seed draws them, so that each seed keeps its
+// setup: TestEditedLists and the mutants run them.
+var oracleRunbooks = []runbook{
+	{"pair-to-three", listOf(1, 2), listOf(1, 2, 3)},
+	{"pair-to-observer", listOf(1, 2), setup{voters: 1, observers: 1}.members()},
+}
+
+var allRunbooks = slices.Concat(runbooks, oracleRunbooks)
+
 func listOf(voters ...int64) *quorum.Config {
 	c := &quorum.Config{}
 	for _, id := range voters {
@@ -72,7 +81,12 @@ func (r *run) drawEdits() {
 // for long.
 func aimAtEditedList(name string, careless bool) func(*setup) {
 	return func(s *setup) {
-		s.runbook = &runbooks[slices.IndexFunc(runbooks, func(b runbook) bool { return b.name == name })]
+		isNamed := func(b runbook) bool { return b.name == name }
+		s.runbook = &allRunbooks[slices.IndexFunc(allRunbooks, isNamed)]
+		if slices.ContainsFunc(oracleRunbooks, isNamed) {
+			s.oracle = 1
+			s.options.Quick = false // as on a real server with an oracle
+		}
 		s.careless = careless
 		s.voters = len(s.runbook.from.Voters())
 		s.observers = len(s.runbook.from.Observers())
@@ -147,6 +161,10 @@ func (r *run) stepsOf(book *runbook) []func() {
 		steps = slices.Concat(r.stepsToPartitionADemotion(book), steps)
 	case "to-one-and-back":
 		steps = slices.Concat(r.stepsToOneAndBack(), steps)
+	case "pair-to-three":
+		steps = slices.Concat([]func(){r.leadAlone, r.growBesideLoneLeader}, steps)
+	case "pair-to-observer":
+		steps = slices.Concat([]func(){r.leadAlone, r.demoteBesideLoneLeader}, steps)
 	}
 	return append(steps, stops...)
 }
@@ -258,7 +276,7 @@ func (r *run) checkOneQuorum(s *server) {
 	}
 	var first *server
 	for _, l := range r.servers {
-		if !l.serving || l.gone || l.status.Role != proto.Leading || !l.disk.committed.Quorum(l.synced) {
+		if !l.serving || l.gone || l.status.Role != proto.Leading || !r.decide(l.synced, l.disk.committed) {
 			continue
 		}
 		if first != nil {

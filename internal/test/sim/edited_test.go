@@ -11,7 +11,7 @@ import (
 func TestEditedLists(t *testing.T) {
 	t.Parallel()
 	from, n := freshSeeds(t, 8)
-	for _, book := range runbooks {
+	for _, book := range allRunbooks {
 		for _, careless := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/careless=%v", book.name, careless), func(t *testing.T) {
 				for seed := from; seed < from+uint64(n); seed++ {

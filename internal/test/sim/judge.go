@@ -111,9 +111,9 @@ func (r *run) kept() {
 }
 
 // decide reports whether the servers are a quorum of all the memberships. The server
-// that an oracle favours is a quorum alone.
+// that an oracle favours is a quorum alone, if the first membership is a pair.
 func (r *run) decide(in func(id int64) bool, cs ...*quorum.Config) bool {
-	return quorum.Reached(in, cs...) || r.set.oracle != 0 && in(r.set.oracle)
+	return quorum.Reached(in, cs...) || r.set.oracle != 0 && cs[0].IsPair() && in(r.set.oracle)
 }
 
 // differ fails the run at the first transaction where m leaves the committed history.

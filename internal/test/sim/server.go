@@ -115,6 +115,7 @@ func (s *server) start() {
 	opt := r.set.options
 	opt.Rand = rand.New(rand.NewSource(r.rng.Int63()))
 	opt.Keeper = s.hasKeeper()
+	opt.HasOracle = r.set.oracle != 0 && s.disk.committed.IsPair()
 	if s.health = (zab.Health{}); s.id == r.set.plain {
 		opt.Heartbeat, opt.Quick = 0, false
 	}
@@ -125,7 +126,7 @@ func (s *server) start() {
 		Managed: s.managed(),
 	})
 	s.step(zab.Tick{})
-	if s.id == r.set.oracle {
+	if opt.HasOracle && s.id == r.set.oracle {
 		s.askOracle()
 	}
 }
