@@ -28,8 +28,9 @@
 //	  prevents: Any delay in an ordinary election.
 //	another list has a leader
 //	  if:       A leader with another list is serving. It has a quorum and continues this server's history, or a
-//	            majority of the last served voters follows it. View.rulesOutElection has the estimates for an
-//	            Apache leader, and for a server without last served voters.
+//	            majority of the last served voters follows it. With two voters, its oracle counts as the other.
+//	            View.rulesOutElection has the estimates for an Apache leader, and for a server without last
+//	            served voters.
 //	  then:     The server elects nobody. It follows that leader if it lists it and has no transaction of a later
 //	            epoch, unless its own list has a leader with a quorum too.
 //	  prevents: A second leader.
@@ -55,7 +56,8 @@
 //	fell behind
 //	  if:       The list is edited, and the server once saw the last served voters continue without it.
 //	  then:     It elects no candidate that is not ahead of it, even after those voters stop or it restarts. That
-//	            ends when it catches up, the old list is back, or enough of them report nothing newer.
+//	            ends when it catches up. It does not apply while the old list is back, or while enough of them
+//	            report nothing newer.
 //	  prevents: Losing writes because the removed servers were stopped last.
 //	empty servers
 //	  if:       The server and all that it reaches are empty, but it once had a report from a server with data.
@@ -107,7 +109,7 @@
 // A serving server applies one row ([View.Rival]):
 //
 //	two serving leaders
-//	  if:       A second leader serves with a quorum of other voters.
+//	  if:       A second leader serves other voters, with a quorum or an oracle.
 //	  then:     Both keep serving, and report the split brain.
 //	  prevents: Retired hosts stopping the live ensemble. Only an operator can tell which side to keep.
 package fixedlist

@@ -41,10 +41,18 @@ type Report struct {
 
 func (r Report) leads() bool { return r.Vote.State == proto.Leading && r.Vote.Leader == r.Sid }
 
-// leadsQuorum reports whether the sender says that it serves with a quorum of its own list.
+// leadsQuorum reports whether the sender says that it serves with a quorum of its own list, or with an oracle.
 func (r Report) leadsQuorum() bool {
+	if !r.leads() || r.Status == nil || len(r.Status.Followers) == 0 {
+		return false
+	}
 	follows := func(sid int64) bool { return slices.Contains(r.Status.Followers, sid) }
-	return r.leads() && r.Status != nil && r.Weights.Membership(r.Voters).Quorum(follows)
+	return r.mayHaveOracle() || r.Weights.Membership(r.Voters).Quorum(follows)
+}
+
+// mayHaveOracle reports whether the sender is one of two voters, and an oracle may stand in for the other.
+func (r Report) mayHaveOracle() bool {
+	return isPair(r.Voters, r.Weights) && r.Status != nil && !r.Status.NoOracle
 }
 
 // isWaiting reports whether the sender is elected, and waits before it starts its epoch: see View.Delay.
@@ -78,9 +86,7 @@ func (r *Remote) Forget() { r.until = 0 }
 
 // AsLeader returns what the server has last said of its list. The voters are nil if it has said nothing.
 func (r *Remote) AsLeader() Leader {
-	l, status := Leader{Voters: r.report.Voters, Weights: r.report.Weights}, r.report.Status
-	l.Oracle = isPair(l.Voters, l.Weights) && status != nil && !status.NoOracle
-	return l
+	return Leader{Voters: r.report.Voters, Weights: r.report.Weights, Oracle: r.report.mayHaveOracle()}
 }
 
 // Options are the settings of a Tracker.

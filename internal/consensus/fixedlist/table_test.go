@@ -62,6 +62,8 @@ func TestEditedListTable(t *testing.T) {
 		continuing     = with(leads(1, ids{1}, 1), func(r *Report) { r.Continues = true })
 		waiting        = with(leads(1, three), func(r *Report) { r.Status.Waits = true })
 		behind         = Record{LastServed: three, BehindAt: proto.Zxid(own.Zxid)}
+		pair           = ids{1, 2}
+		withoutOracle  = with(leads(1, pair, 1), func(r *Report) { r.Status.NoOracle = true })
 		listOfOne      = listOf(ids{3})
 	)
 	type example struct{ name, got, want string }
@@ -76,10 +78,12 @@ func TestEditedListTable(t *testing.T) {
 		{"another list has a leader", []example{
 			{"it is listed", whileLooking(view(five, three, leads(1, three, 1, 2)), false), "follows 1"},
 			{"it is not", whileLooking(view(three, five, leads(5, five, 5, 4, 1)), false), "server 5 is the leader"},
+			{"it has an oracle", whileLooking(view(three, pair, leads(1, pair, 1)), false), "follows 1"},
 			{"it continues alone", whileLooking(view(three, three, continuing), false), "follows 1"},
 		}},
 		{"mistyped list", []example{
 			{"one of three", whileLooking(view(three, three, leads(1, ids{1}, 1)), true), "may be elected"},
+			{"one of two", whileLooking(view(three, pair, withoutOracle), true), "[1] have newer data"},
 			{"two of five", whileLooking(view(five, five, leads(1, three, 1, 2)), true), "may be elected"},
 		}},
 		{"another leader is waiting", []example{
@@ -149,6 +153,8 @@ func TestEditedListTable(t *testing.T) {
 		}},
 		{"two serving leaders", []example{
 			{"other voters", whileServing(view(three, three, leads(4, ids{4}, 4)), 2), "reports the rival 4"},
+			{"it has an oracle", whileServing(view(three, three, leads(1, pair, 1)), 2), "reports the rival 1"},
+			{"it has none", whileServing(view(three, three, withoutOracle), 2), "reports nothing"},
 			{"it has no quorum", whileServing(view(three, three, leads(5, five, 5, 4)), 2), "reports nothing"},
 		}},
 	}

@@ -55,7 +55,7 @@ func (e *election) leadsPair(from int64, b ballot) bool {
 }
 
 // oracleAllowsAlone reports whether this leader may do without the other voter of a membership.
-// Before it serves it waits for one that is about to come.
+// Before it serves it waits for one that is about to come. A voter that has restarted as an observer is still absent.
 func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 	if !l.p.election.oracle.agrees(l.p.now) {
 		return false
@@ -65,7 +65,7 @@ func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 		return false
 	}
 	for _, f := range l.learners {
-		if f.sid == other && (f.stage >= ackedNewLeader || !l.serving()) {
+		if f.sid == other && !l.neverVotes(f) && (f.stage >= ackedNewLeader || !l.serving()) {
 			return false
 		}
 	}

@@ -108,3 +108,19 @@ func TestElectedLeaderWaitsForTheOther(t *testing.T) {
 		t.Errorf("the other is lost: %+v", b.status)
 	}
 }
+
+// Server 1 has restarted as an observer, but the leader still lists it as its other voter.
+func TestLeaderStaysAloneBesideADemotedVoter(t *testing.T) {
+	b := reigning(t, voters(1<<32, 1, 2), nil)
+	b.p.opt.Reconfig = false
+	b.step(Oracle{Yes: true})
+	b.step(LinkDown{Link: 1})
+	hello := info(1, 1)
+	hello.Type = proto.PacketObserverInfo
+	b.step(LinkUp{Link: 5})
+	b.says(5, hello)
+	b.says(5, withZxid(proto.PacketAckEpoch, 1, 0, 0, 0, 0, 1))
+	b.says(5, withZxid(proto.PacketAck, 1, 0))
+	b.propose(1)
+	b.decidedIs(1, "the other observes")
+}

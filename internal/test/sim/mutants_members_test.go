@@ -55,6 +55,15 @@ var memberMutants = []mutant{
 		"if r.report.Status != nil &&", "if !BUG && r.report.Status != nil &&",
 	}, aimAtEditedList("one-to-three", false), "both lead epoch"},
 
+	{"lone-leader-with-an-oracle-ignored", "consensus/fixedlist", []string{
+		"return r.mayHaveOracle() ||", "return !BUG && r.mayHaveOracle() ||",
+		"case r.mayHaveOracle() &&", "case !BUG && r.mayHaveOracle() &&",
+	}, aimAtEditedList("pair-to-three", false), "two quorums"},
+
+	{"observer-ends-the-oracles-approval", "consensus/zab", []string{
+		"f.sid == other && !l.neverVotes(f)", "f.sid == other && (BUG || !l.neverVotes(f))",
+	}, aimAtEditedList("pair-to-observer", false), "has lost its epoch"},
+
 	{"edited-list-lacks-writes", "consensus/fixedlist", []string{
 		"if v.Former().Support(isNotNewer) != Forced {", "if BUG || v.Former().Support(isNotNewer) != Forced {",
 		"if !v.mayBeEdited() {", "if BUG || !v.mayBeEdited() {",
