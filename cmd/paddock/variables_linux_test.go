@@ -11,6 +11,7 @@ import (
 	"paddock/internal/ops/target"
 	"paddock/internal/test/certtest"
 	"paddock/internal/test/kdctest"
+	"paddock/internal/test/servertest"
 )
 
 // with returns a copy of h with more variables.
@@ -192,6 +193,21 @@ func TestKerberosLoginToTheLocalServer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestScheduledBackupKeepsTheServerOfTheVariable(t *testing.T) {
+	t.Parallel()
+	onTestHost(t, func(h *testHost) {
+		h.serveMarked("", 2181, 8080)
+		h.serveMarked(packageConfig, 2182, 8082)
+		h.setenv("PADDOCK_SERVER=localhost:2182")
+		_, log := startLogged(t, h.command("backup @/copy --every 1s"), "backup=full")
+		servertest.Await(t, "a second run", func() bool { return len(log.Lines("backup=")) >= 2 })
+		h.want("get /port --from @/copy", 0, "2182")
+		if len(log.Lines("backup=full")) != 1 || len(log.Lines("level=ERROR")) > 0 {
+			t.Error(log)
+		}
+	})
 }
 
 func TestFileCommandsFollowTheServerVariable(t *testing.T) {

@@ -174,6 +174,21 @@ func TestSubtreesHideWhetherAZnodeExists(t *testing.T) {
 	}
 }
 
+// A delete needs a permission on the parent. So /shop guards it, although the child is listed itself.
+func TestSubtreesGuardTheParentOfAListedZnode(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", subtreeOptions("/shop,/shop/a/hidden"))
+		e.Start()
+		addr := e.Addr(e.Leader())
+		ann := closeShop(t, addr)
+		err := connectAs(t, addr, "bob").Delete(t.Context(), "/shop/a/hidden", zk.AnyVersion)
+		if !errors.Is(err, zk.ErrNoAuth) {
+			t.Errorf("a stranger's delete: got %v, want NoAuth", err)
+		}
+		must(t, ann.Delete(t.Context(), "/shop/a/hidden", zk.AnyVersion))
+	})
+}
+
 func TestSubtreesChangeAtRunTime(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s := servertest.Start(t, subtreeOptions(""))

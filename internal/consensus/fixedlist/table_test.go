@@ -54,6 +54,13 @@ func emptyAfterLosing(lost Report) View {
 	return tracker.View(time.Hour, listOf(three), quorum.Position{})
 }
 
+// weighing returns a view in which server 2 does not list this server, and server 1 has the given weight.
+func weighing(weight int64) View {
+	weights := quorum.Weighting{1: {1: weight, 2: 1, 3: 1}}
+	weighted := with(looks(1, three, 0), func(r *Report) { r.Weights = weights })
+	return ViewOf(3, Record{}, weights.Membership(three), own, []Report{weighted, looks(2, ids{1, 2}, -1)})
+}
+
 // TestEditedListTable has examples for each row of the table in the package comment. The server has the ID 3.
 func TestEditedListTable(t *testing.T) {
 	view := func(list, lastServed ids, reports ...Report) View { return viewAt(0, list, lastServed, reports...) }
@@ -93,6 +100,8 @@ func TestEditedListTable(t *testing.T) {
 		{"missing from a list", []example{
 			{"a listed voter has as much",
 				whileLooking(view(three, without3, looks(1, without3, 0), looks(2, without3, -1)), false), "yields"},
+			{"the only such voter has the weight 0", whileLooking(weighing(0), false), "may be elected"},
+			{"it has the weight 1", whileLooking(weighing(1), false), "yields"},
 			{"all have less",
 				whileLooking(view(three, without3, looks(1, without3, -1), looks(2, without3, -1)), false),
 				"may be elected"},

@@ -3,6 +3,7 @@
 package zab
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -31,5 +32,14 @@ func TestCallsToAFormerMemberEnd(t *testing.T) {
 	}
 	if left := b.p.descent.file.Unfenced; len(left) > 0 {
 		t.Errorf("the next start would call %v", left)
+	}
+}
+
+// The survivor that got the command may be lost next, so one that adopts its request must fence the others too.
+func TestAdoptedRequestKeepsTheAddressesToFence(t *testing.T) {
+	member := withCard(memberOfX, func(c *lineage.Card) { c.Members = []string{"server.2=h2:1:2", "server.4=h4:1:2"} })
+	b := startServer(t, 1, member, 1, 2, 3).receives(2, survivorOfX)
+	if got, want := b.p.descent.file.Unfenced, map[int64]string{4: "h4:1:2"}; !maps.Equal(got, want) {
+		t.Errorf("the servers to fence are %v, want %v", got, want)
 	}
 }
