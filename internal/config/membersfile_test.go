@@ -10,8 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 // managedVolume writes the files of server 1, with further lines in its zoo.cfg, and returns the path of that file.
@@ -111,4 +113,20 @@ func TestListedAddressesReplaceStoredOnes(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDesiredMembersRoundTrip(t *testing.T) {
+	start := keptVolume(t, "3\n")
+	fromZooCfg := []string{"DesiredMembers.Self", "DesiredMembers.List", "DesiredMembers.FormerLine"}
+	states := []quorum.ListState{quorum.ListReached, quorum.ListPending, quorum.ListReturned}
+	testutil.RoundTrip(t, func(want *quorum.DesiredMembers) quorum.DesiredMembers {
+		c, file := start()
+		want.State = states[int(want.State)%len(states)]
+		want.Self, want.List = c.Ensemble.DesiredMembers.Self, c.Ensemble.DesiredMembers.List
+		if err := file.SetDesired(*want); err != nil {
+			t.Fatal(err)
+		}
+		c, _ = start()
+		return *c.Ensemble.DesiredMembers
+	}, fromZooCfg...)
 }

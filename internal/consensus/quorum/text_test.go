@@ -3,9 +3,13 @@
 package quorum
 
 import (
+	"cmp"
 	"os"
+	"slices"
 	"strings"
 	"testing"
+
+	"paddock/internal/test/testutil"
 )
 
 // recorded is the texts of memberships that Apache's servers have sent.
@@ -108,4 +112,31 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("%q: the empty set is a quorum", text)
 		}
 	})
+}
+
+// The dynamic configuration file and the members file store a membership as text.
+func TestConfigRoundTrip(t *testing.T) {
+	port := func(n int) int { return 1 + n%65535 }
+	testutil.RoundTrip(t, func(want *Config) Config {
+		slices.SortFunc(want.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+		want.Members[0].Observer = false
+		for i := range want.Members {
+			m := &want.Members[i]
+			slices.SortFunc(m.Addrs, func(a, b Addr) int { return cmp.Compare(a.Host, b.Host) })
+			for j := range m.Addrs {
+				a := &m.Addrs[j]
+				a.QuorumPort, a.ElectionPort = port(a.QuorumPort), port(a.ElectionPort)
+			}
+			m.Client.Port, m.Secure.Port = port(m.Client.Port), port(m.Secure.Port)
+		}
+		want.Groups, want.Weights = map[int64][]int64{1: want.Voters()}, map[int64]int64{}
+		for _, id := range want.Voters() {
+			want.Weights[id] = 1 + id%5
+		}
+		got := mustParse(t, want.String())
+		for i := range got.Members {
+			got.Members[i].LastHost = ""
+		}
+		return *got
+	}, "Member.LastHost") // it describes the server's own file
 }

@@ -24,6 +24,15 @@ func (Compared) event() {}
 // It travels in Extra, and the driver keeps it across restarts.
 type DigestStatus = digestcheck.Status
 
+// EncodeDigestStatus returns the contents of the digest's marker file, or nil if s needs none.
+func EncodeDigestStatus(s DigestStatus) []byte {
+	if !s.NeedsNote() {
+		return nil
+	}
+	note, _ := json.Marshal(s) // these types cannot fail
+	return note
+}
+
 // ParseDigestStatus takes the result of reading the digest's note. A damaged note counts as a
 // difference, which the next comparison ends.
 func ParseDigestStatus(note []byte, err error) (DigestStatus, error) {

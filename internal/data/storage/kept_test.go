@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 	"paddock/proto"
 )
 
@@ -228,4 +229,20 @@ func TestFailedCopyOfATreeIsNotOffered(t *testing.T) {
 	}
 	before.MkdirAll(filepath.Join(k.Dirs[0], keptTree), 0o755)
 	check("a crash before the copy is whole", before)
+}
+
+func TestReplacedDataRoundTrip(t *testing.T) {
+	s := started(t, testOptions(vfs.NewMem()))
+	defer s.Close()
+	testutil.RoundTrip(t, func(want *ReplacedData) ReplacedData {
+		want.Dirs = s.keptDirs("one")
+		if err := s.writeKept(*want, func([]string) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+		list, err := s.listKept()
+		if err != nil || len(list) != 1 {
+			t.Fatalf("got %+v, %v", list, err)
+		}
+		return list[0]
+	}, "ReplacedData.tree") // listKept takes it from the files
 }

@@ -3,7 +3,6 @@
 package ensemble
 
 import (
-	"encoding/json"
 	"errors"
 	"io"
 
@@ -52,10 +51,7 @@ func (n *node) record(o *zab.Out) {
 		return
 	}
 	n.digestStatus.Store(s)
-	var note []byte
-	if s.NeedsNote() {
-		note, _ = json.Marshal(s) // these types cannot fail
-	}
+	note := zab.EncodeDigestStatus(*s)
 	n.disk.then(func() {
 		if err := n.opt.Store.WriteDigestNote(note); err != nil {
 			n.log.Error("failed to save the digest check's state: it will be lost on restart", "err", err)
