@@ -223,7 +223,7 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	case hasParent:
 		r.warnf("starting a new chain with a full backup: "+
 			"no transaction log follows on from %s (normal after a restore), so point-in-time restore may have a gap"+
-				"; if the server has purged that log, back up more often",
+			"; if the server has purged that log, back up more often",
 			r.store.Path(parent))
 	case len(claims) < len(t.unarchived()) && !r.Unattended:
 		return fmt.Errorf("%w: no backup chain in %s can be extended (if the server was restored or wiped, "+
