@@ -126,7 +126,7 @@ func (s *Server) Change(values map[string]*string, origin config.Origin) (before
 // UnmatchedRules returns the keys of the rules that match nothing at this server now.
 func (s *Server) UnmatchedRules() (keys []string) {
 	for _, rule := range s.InForce().Limits {
-		if s.pipe.Unmatched(rule) {
+		if s.pipe.LooksMistyped(rule) {
 			keys = append(keys, config.LimitPrefix+rule.Name)
 		}
 	}

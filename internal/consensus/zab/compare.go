@@ -57,5 +57,5 @@ func (p *Peer) warnOnce(text string, args ...any) {
 		return
 	}
 	p.warned[key] = true
-	p.line(true, text, args...)
+	p.logLine(true, text, args...)
 }

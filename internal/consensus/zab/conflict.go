@@ -72,7 +72,7 @@ const staysOutText = "this server stays out of its ensemble, which has a differe
 func (d *descentCheck) report(s *LineageStatus, c descent.Conflict, text string, staysOut bool) {
 	if c.Key != d.logged {
 		d.logged = c.Key
-		d.p.line(true, text+": "+c.Text+". Nothing was changed")
+		d.p.logLine(true, text+": "+c.Text+". Nothing was changed")
 	}
 	if !staysOut {
 		return
@@ -80,7 +80,7 @@ func (d *descentCheck) report(s *LineageStatus, c descent.Conflict, text string,
 	remedy := d.p.advice(strings.Join(c.Steps, " "))
 	if remedy != d.p.lineageStatus.Remedy { // the servers that stay out give the remedy, and only once
 		for _, step := range c.Steps {
-			d.p.line(true, d.p.advice(step))
+			d.p.logLine(true, d.p.advice(step))
 		}
 	}
 	s.Outside = c.Text
@@ -109,7 +109,7 @@ func (d *descentCheck) opponent() (sid int64, staysOut, found bool) {
 	}
 	quorumWithout := p.committedConfig.Quorum(func(id int64) bool { return !slices.Contains(opponents, id) })
 	for _, id := range opponents {
-		if p.election.rejectedLeaders[id] {
+		if p.election.foreignLeaders[id] {
 			// The remedy would have the operator empty a voter of a majority that is just returning.
 			mayElectOwn := quorumWithout && p.list.hasOtherVoters(id) && p.list.listened() < p.opt.sync()
 			return id, !mayElectOwn, true

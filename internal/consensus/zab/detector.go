@@ -52,7 +52,7 @@ func (p *Peer) initDetector() {
 	}
 	remote := func(sid int64) *peerLiveness { return &p.remote(sid).liveness }
 	p.detector = failureDetector{Detector: liveness.New(p.opt.timing(), p.sid, nonce, remote), p: p}
-	p.election.excludes = func(sid int64) bool { return remote(sid).Shunned() }
+	p.election.isFailedLeader = func(sid int64) bool { return remote(sid).Shunned() }
 }
 
 func (d *failureDetector) view() liveness.View {
@@ -103,7 +103,7 @@ func (d *failureDetector) message(to int64) *Liveness {
 	m := d.Tell(d.view(), to)
 	m.Quick = p.opt.Quick
 	m.Keeper = p.opt.Keeper
-	m.NoVote = p.settling
+	m.NoVote = p.awaitingDisk
 	return &m
 }
 
@@ -188,13 +188,13 @@ func (d *failureDetector) tell(to int64) {
 	p := d.p
 	e := p.election
 	switch {
-	case p.settling: // a server that cannot read Extra ignores an observer's message
+	case p.awaitingDisk: // a server that cannot read Extra ignores an observer's message
 		note := proto.Notification{State: proto.Observing, Leader: math.MinInt64, Version: 2, Config: e.config}
 		p.out.Votes = append(p.out.Votes, Vote{To: to, Note: note})
 	case e.looking:
 		e.send(to, e.proposal)
 	default:
-		e.send(to, e.current)
+		e.send(to, e.result)
 	}
 }
 
@@ -252,22 +252,22 @@ func (l *leader) needed() bool {
 	return !l.holdsUpOthers()
 }
 
-func (f *learner) attempt() liveness.Attempt {
-	return liveness.Attempt{Server: f.server, Heard: f.lastHeard, Dialing: f.state == dialing, Observer: f.observer}
+func (ln *learner) attempt() liveness.Attempt {
+	return liveness.Attempt{Server: ln.server, Heard: ln.lastHeard, Dialing: ln.state == dialing, Observer: ln.observer}
 }
 
 // giveUp leaves an elected leader that does not act, and reports whether it has done so.
-func (f *learner) giveUp() bool {
-	p := f.p
-	waitsForOwnDisk := f.state == savingHistory || p.restoring != nil
-	if f.state == serving || waitsForOwnDisk {
+func (ln *learner) giveUp() bool {
+	p := ln.p
+	waitsForOwnDisk := ln.state == savingHistory || p.restoring != nil
+	if ln.state == serving || waitsForOwnDisk {
 		return false
 	}
-	why := p.detector.GiveUpAttempt(p.now, f.attempt())
+	why := p.detector.GiveUpAttempt(p.now, ln.attempt())
 	if why == "" {
 		return false
 	}
-	p.look(why, "leader", f.leader, "via", f.server)
+	p.look(why, "leader", ln.leader, "via", ln.server)
 	return true
 }
 

@@ -167,7 +167,7 @@ func (d *digestCheck) heardAbstainer(sid int64, data quorum.Position) {
 		return
 	}
 	d.bestAbstainer = data
-	p.line(true, "this server has no data, and a voter has a digest mismatch, so to avoid losing writes this server "+
+	p.logLine(true, "this server has no data, and a voter has a digest mismatch, so to avoid losing writes this server "+
 		"votes only for a candidate that has all of that voter's transactions. If no leader is elected, "+
 		"see docs/operate/ensembles.md#inconsistent-data-digest-mismatch. "+
 		"If that voter is permanently lost or was wiped, restart this server",
@@ -187,7 +187,7 @@ func (d *digestCheck) floor() quorum.Position {
 func (d *digestCheck) tell(sids []int64) {
 	for _, sid := range sids {
 		if sid != d.p.sid {
-			d.p.election.send(sid, d.p.election.current)
+			d.p.election.send(sid, d.p.election.result)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func (d *digestCheck) act() time.Duration {
 	case digestcheck.StepDown:
 		p.look("digest mismatch between this leader and most members")
 	case digestcheck.Stand:
-		p.line(true, "running for leader despite a digest mismatch: "+
+		p.logLine(true, "running for leader despite a digest mismatch: "+
 			"the voters with more reliable data are too few to form a quorum")
 		if p.election.looking {
 			p.election.begin(p.now, p.ownVote())
@@ -254,11 +254,11 @@ func (d *digestCheck) requestResync() {
 // insistsOnTree leaves a leader that offers only transactions to a server that wants its tree, and
 // reports whether it did. That happens if the leader lost its quorum when this server left: the request
 // was for the old epoch, and a new leader drops a learner that asks before the epoch is established.
-func (d *digestCheck) insistsOnTree(f *learner, offer proto.PacketType) bool {
-	if offer == proto.PacketSnap || !d.WantsTreeOf(f.leader) {
+func (d *digestCheck) insistsOnTree(ln *learner, offer proto.PacketType) bool {
+	if offer == proto.PacketSnap || !d.WantsTreeOf(ln.leader) {
 		return false
 	}
-	d.p.refusedTruncation = refusedTruncation{server: f.server, epoch: f.epoch}
+	d.p.refusedTruncation = refusedTruncation{server: ln.server, epoch: ln.epoch}
 	d.p.look("this server still needs a snapshot from the leader")
 	return true
 }
@@ -278,11 +278,11 @@ func (d *digestCheck) report() {
 	switch problem := s.Problem(); {
 	case problem == was.Problem():
 	case problem == "":
-		p.line(false, "digest mismatch cleared: this server can serve again")
+		p.logLine(false, "digest mismatch cleared: this server can serve again")
 	case s.Out():
-		p.line(true, "this server serves no clients: "+problem+". Check its memory and its disk. "+
+		p.logLine(true, "this server serves no clients: "+problem+". Check its memory and its disk. "+
 			"Then stop it, move its version-2 directories away and start it again", "epoch", s.Epoch, "zxid", s.Zxid)
 	default:
-		p.line(true, "the digests disagree on this server: "+problem, "epoch", s.Epoch, "zxid", s.Zxid)
+		p.logLine(true, "the digests disagree on this server: "+problem, "epoch", s.Epoch, "zxid", s.Zxid)
 	}
 }

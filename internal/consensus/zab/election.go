@@ -51,38 +51,38 @@ type election struct {
 	voters                          []int64        // of both memberships, sorted
 	config                          string         // committedConfig as text, for notifications
 
-	looking bool
-	state   proto.PeerState // Looking with looking == false means that begin has not been called
-	current vote            // the vote that won the last election
-	found   bool            // there is a result that decided has not returned yet
-	epoch   int64           // the epoch that the last elected leader reported; 0 if unknown
-	round   int64           // Apache's logicalclock: the round of this election, or of the last
+	looking   bool
+	state     proto.PeerState // Looking with looking == false means that begin has not been called
+	result    vote            // the vote that won the last election
+	hasResult bool            // there is a result that decided has not returned yet
+	epoch     int64           // the epoch that the last elected leader reported; 0 if unknown
+	round     int64           // Apache's logicalclock: the round of this election, or of the last
 
-	own          vote    // this server's initial vote
+	initialVote  vote    // this server's initial vote
 	proposal     vote    // this server's current vote
 	roundVotes   ballots // the votes of this round
 	settledVotes ballots // the votes of settled servers, of any round
 
-	finalizing bool // the proposal has a quorum, and the final wait is running
-	awaited    vote // the proposal for which that wait began
-	finalizeAt time.Duration
-	resendAt   time.Duration
-	interval   time.Duration // until the next resend
+	finalizing    bool // the proposal has a quorum, and the final wait is running
+	finalizingFor vote // the proposal for which that wait began
+	finalizeAt    time.Duration
+	resendAt      time.Duration
+	interval      time.Duration // until the next resend
 
-	rejects         func(sid int64) bool // the server has a different lineage
-	rejectedLeaders map[int64]bool       // the rejected servers that say that they lead
-	isBelowFloor    func(sid int64) bool // the candidate lacks transactions that this server may have acknowledged
+	hasOtherLineage func(sid int64) bool // the server has a different lineage
+	foreignLeaders  map[int64]bool       // the rejected servers that say that they lead
+	lacksAckedTxns  func(sid int64) bool // the candidate lacks transactions that this server may have acknowledged
 
-	vetoes func(vote) bool      // a quorum of this server list is not enough for the candidate; see fixedList
-	echoes func(sid int64) bool // the server responds to every message, so it must get no response
+	serverListVetoes func(vote) bool      // a quorum of this server list is not enough for the candidate; see fixedList
+	echoesMessages   func(sid int64) bool // the server responds to every message, so it must get no response
 
-	observes func(sid int64) bool // the server is listed as a voter, but runs as an observer
+	runsAsObserver func(sid int64) bool // the server is listed as a voter, but runs as an observer
 
-	oracle oracle
-	solo   bool // the last election was won without the other of two voters
+	oracle   oracle
+	wonAlone bool // the last election was won without the other of two voters
 
 	lost              map[int64]bool             // voters that have sent nothing since their connection was lost
-	excludes          func(sid int64) bool       // the server was an unresponsive leader, and is no candidate for now
+	isFailedLeader    func(sid int64) bool       // the server was an unresponsive leader, and is no candidate for now
 	nonVoterResponses map[int64]nonVoterResponse // the last response to each non-voter in this election
 	out               []Vote
 
@@ -91,11 +91,11 @@ type election struct {
 
 func newElection(o electionOptions) *election {
 	return &election{electionOptions: o, roundVotes: ballots{}, settledVotes: ballots{}, lost: map[int64]bool{},
-		excludes: func(int64) bool { return false }, nonVoterResponses: map[int64]nonVoterResponse{},
-		rejects: func(int64) bool { return false }, rejectedLeaders: map[int64]bool{},
-		isBelowFloor: func(int64) bool { return false },
-		vetoes:       func(vote) bool { return false }, echoes: func(int64) bool { return false },
-		observes: func(int64) bool { return false }}
+		isFailedLeader: func(int64) bool { return false }, nonVoterResponses: map[int64]nonVoterResponse{},
+		hasOtherLineage: func(int64) bool { return false }, foreignLeaders: map[int64]bool{},
+		lacksAckedTxns:   func(int64) bool { return false },
+		serverListVetoes: func(vote) bool { return false }, echoesMessages: func(int64) bool { return false },
+		runsAsObserver: func(int64) bool { return false }}
 }
 
 // membership sets the committed membership, and the proposed one if that is newer. A leader needs a quorum of both. It
@@ -116,9 +116,9 @@ func (e *election) membership(committed, proposed *quorum.Config) {
 // begin starts a new round with own as the initial vote
 // (docs/protocol/election.md#first-vote). It ignores own.round.
 func (e *election) begin(now time.Duration, own vote) {
-	e.looking, e.state, e.found = true, proto.Looking, false
+	e.looking, e.state, e.hasResult = true, proto.Looking, false
 	e.round++
-	e.own, e.interval, e.finalizing = own, e.minNotify, false
+	e.initialVote, e.interval, e.finalizing = own, e.minNotify, false
 	clear(e.roundVotes)
 	clear(e.settledVotes)
 	clear(e.nonVoterResponses)
@@ -149,7 +149,7 @@ func (e *election) retry(now time.Duration) {
 	interval := min(2*e.interval, e.maxResendInterval())
 	if e.splitRound >= e.round {
 		e.round = e.splitRound
-		e.begin(now, e.own)
+		e.begin(now, e.initialVote)
 	} else {
 		e.broadcast(now)
 	}
@@ -192,18 +192,18 @@ func (e *election) reachable(sid int64, up bool) {
 
 // decided returns the winning vote. It reports true only once per election.
 func (e *election) decided() (vote, bool) {
-	if !e.found {
+	if !e.hasResult {
 		return vote{}, false
 	}
-	e.found = false
-	return e.current, true
+	e.hasResult = false
+	return e.result, true
 }
 
 // settle records the role that the server has taken with vote v, after an election or after a reconfig that needed none
 // (docs/protocol/membership.md#reconfig).
 func (e *election) settle(state proto.PeerState, v vote) {
 	e.stop()
-	e.found, e.state, e.current = false, state, v
+	e.hasResult, e.state, e.result = false, state, v
 }
 
 // follow ends the election with the sender of n as the leader, without waiting for a quorum to confirm that.
@@ -219,13 +219,13 @@ func (e *election) repeat(to int64) {
 	if e.looking {
 		e.send(to, e.proposal)
 	} else {
-		e.send(to, e.current)
+		e.send(to, e.result)
 	}
 }
 
 // setPeerEpoch puts the agreed epoch into the settled vote, at the end of synchronisation.
 // Round and zxid stay as elected (docs/protocol/election.md#rounds).
-func (e *election) setPeerEpoch(epoch int64) { e.current.peerEpoch = epoch }
+func (e *election) setPeerEpoch(epoch int64) { e.result.peerEpoch = epoch }
 
 // take returns the messages to send. The next call of any method reuses the slice.
 func (e *election) take() []Vote {
@@ -237,9 +237,9 @@ func (e *election) take() []Vote {
 // decide ends the election with v as the winner.
 func (e *election) decide(v vote) {
 	e.epoch = e.settledVotes[v.leader].peerEpoch
-	e.solo = v.leader == e.sid && !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig)
+	e.wonAlone = v.leader == e.sid && !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig)
 	e.stop()
-	e.found, e.current = true, v
+	e.hasResult, e.result = true, v
 	switch m, ok := e.committedConfig.Member(e.sid); {
 	case v.leader == e.sid:
 		e.state = proto.Leading
@@ -260,7 +260,7 @@ func (e *election) stop() {
 func (e *election) propose(now time.Duration, v vote) {
 	v.round = e.round
 	e.proposal = v
-	if e.isVoter(e.sid) && e.isVoter(v.leader) && e.own.zxid != untrusted {
+	if e.isVoter(e.sid) && e.isVoter(v.leader) && e.initialVote.zxid != untrusted {
 		e.roundVotes[e.sid] = ballot{vote: v, state: proto.Looking}
 	}
 	e.broadcast(now)

@@ -21,27 +21,27 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		return // the election has not begun
 	}
 	b := ballotOf(n)
-	delete(e.rejectedLeaders, from)
-	if b.state == proto.Leading && e.rejects(from) {
-		e.rejectedLeaders[from] = true
+	delete(e.foreignLeaders, from)
+	if b.state == proto.Leading && e.hasOtherLineage(from) {
+		e.foreignLeaders[from] = true
 	}
 	switch {
 	case !e.isVoter(from):
 		if b.state == proto.Looking {
 			e.respondToNonVoter(now, from)
 		}
-	case e.observes(from):
+	case e.runsAsObserver(from):
 		e.handleObserver(now, from, b)
 	case !e.looking:
 		if b.state == proto.Looking {
-			e.respond(from, e.current)
+			e.respond(from, e.result)
 		}
 	case b.state == proto.Looking:
 		e.handleLooking(now, from, b)
-	case e.rejects(b.leader), e.isBelowFloor(b.leader):
+	case e.hasOtherLineage(b.leader), e.lacksAckedTxns(b.leader):
 		delete(e.roundVotes, from)
 		delete(e.settledVotes, from)
-	case b.state != proto.Observing && e.isVoter(b.leader) && !e.excludes(b.leader):
+	case b.state != proto.Observing && e.isVoter(b.leader) && !e.isFailedLeader(b.leader):
 		e.handleSettled(now, from, b)
 	}
 }
@@ -51,14 +51,14 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 func (e *election) handleObserver(now time.Duration, from int64, b ballot) {
 	delete(e.roundVotes, from) // it may have voted before it restarted as an observer
 	delete(e.settledVotes, from)
-	if b.state == proto.Looking && !e.echoes(from) {
+	if b.state == proto.Looking && !e.echoesMessages(from) {
 		e.respondToNonVoter(now, from)
 	}
 }
 
 // respond sends v to a looking server, unless that would start an endless exchange of responses.
 func (e *election) respond(to int64, v vote) {
-	if !e.echoes(to) {
+	if !e.echoesMessages(to) {
 		e.send(to, v)
 	}
 }
@@ -79,7 +79,7 @@ const maxNonVoters = 1000
 // respond to each other forever. This server therefore responds only to looking servers, and while it is looking itself
 // it rate-limits identical responses.
 func (e *election) respondToNonVoter(now time.Duration, to int64) {
-	v := e.current
+	v := e.result
 	if e.looking {
 		v = e.proposal
 	}
@@ -104,15 +104,15 @@ func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
 		delete(e.roundVotes, from) // it has restarted
 		// Normally the sender is told about the later round. But if this server is no candidate and is alone in its
 		// round, it joins the earlier one: its vote may be needed, and no voter would join its round.
-		if len(e.roundVotes) > 0 || e.isVoter(e.own.leader) {
+		if len(e.roundVotes) > 0 || e.isVoter(e.initialVote.leader) {
 			e.respond(from, e.proposal)
 			return
 		}
 	}
-	if !e.isVoter(b.leader) || e.own.zxid == untrusted || b.zxid == untrusted {
+	if !e.isVoter(b.leader) || e.initialVote.zxid == untrusted || b.zxid == untrusted {
 		return
 	}
-	if e.excludes(b.leader) {
+	if e.isFailedLeader(b.leader) {
 		if from != b.leader {
 			e.splitRound = b.round
 		}
@@ -123,10 +123,10 @@ func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
 	case b.round != e.round:
 		e.round = b.round
 		clear(e.roundVotes)
-		if e.beats(b.vote, e.own) {
+		if e.beats(b.vote, e.initialVote) {
 			e.propose(now, b.vote)
 		} else {
-			e.propose(now, e.own)
+			e.propose(now, e.initialVote)
 		}
 	case e.beats(b.vote, e.proposal):
 		e.propose(now, b.vote)
@@ -142,7 +142,7 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 	if b.round == e.round {
 		// The ballot's version stays 0, as in Apache ZooKeeper, so that matches compares only the leader.
 		e.roundVotes[from] = ballot{vote: b.vote, state: b.state}
-		if e.elected(e.roundVotes, b) {
+		if e.isEstablished(e.roundVotes, b) {
 			e.decide(b.vote)
 			return
 		}
@@ -160,7 +160,7 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 		}
 	}
 	e.settledVotes[from] = b
-	if e.elected(e.settledVotes, b) || e.leadsPair(from, b) {
+	if e.isEstablished(e.settledVotes, b) || e.leadsPair(from, b) {
 		e.round = b.round
 		e.decide(b.vote)
 		return
@@ -168,14 +168,14 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 	e.tally(now)
 }
 
-// elected reports whether a quorum of the ballots matches b and the leader confirms it.
-func (e *election) elected(bs ballots, b ballot) bool {
-	own := e.own
+// isEstablished reports whether a quorum of the ballots matches b and the leader confirms it.
+func (e *election) isEstablished(bs ballots, b ballot) bool {
+	own := e.initialVote
 	own.round = e.round
-	if b.leader == e.sid && e.vetoes(own) {
+	if b.leader == e.sid && e.serverListVetoes(own) {
 		return false
 	}
-	return e.quorum(bs, b) && bs.confirmed(b, e.sid, own)
+	return e.matchingQuorum(bs, b) && bs.confirmed(b, e.sid, own)
 }
 
 // tally checks whether the proposal has a quorum, and if so decides or starts the final wait.
@@ -183,19 +183,19 @@ func (e *election) tally(now time.Duration) {
 	switch {
 	case !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig) && !e.alone(now):
 		e.finalizing = false
-	case e.vetoes(e.proposal):
+	case e.serverListVetoes(e.proposal):
 		e.finalizing = false
 	case e.canSkipWait():
 		e.decide(e.proposal)
-	case !e.finalizing || e.awaited != e.proposal:
-		e.finalizing, e.awaited, e.finalizeAt = true, e.proposal, now+e.finalize
+	case !e.finalizing || e.finalizingFor != e.proposal:
+		e.finalizing, e.finalizingFor, e.finalizeAt = true, e.proposal, now+e.finalize
 	}
 }
 
-// quorum reports whether the ballots that match b are a quorum. To lead, this server needs a quorum of both
+// matchingQuorum reports whether the ballots that match b are a quorum. To lead, this server needs a quorum of both
 // memberships. To follow, it needs only the committed one, because the leader checks its own quorums, and an abandoned
 // reconfig may never get one.
-func (e *election) quorum(bs ballots, b ballot) bool {
+func (e *election) matchingQuorum(bs ballots, b ballot) bool {
 	proposed := e.proposedConfig
 	if b.leader != e.sid {
 		proposed = nil
@@ -211,11 +211,11 @@ func (e *election) quorum(bs ballots, b ballot) bool {
 // is synchronised.
 func (e *election) supports(id int64) bool {
 	c, ok := e.roundVotes[id]
-	return ok && (c.vote == e.proposal || c.state != proto.Looking && c.leader == e.proposal.leader && e.leads())
+	return ok && (c.vote == e.proposal || c.state != proto.Looking && c.leader == e.proposal.leader && e.proposalLeads())
 }
 
-// leads reports whether the proposed leader says that it leads.
-func (e *election) leads() bool {
+// proposalLeads reports whether the proposed leader says that it leads.
+func (e *election) proposalLeads() bool {
 	c := e.roundVotes[e.proposal.leader]
 	return c.state == proto.Leading && c.leader == e.proposal.leader
 }
@@ -224,14 +224,14 @@ func (e *election) leads() bool {
 // every reachable candidate supports or follows that leader. The leader itself must do so even if its connection is
 // lost, or this server might dial a dead leader.
 func (e *election) canSkipWait() bool {
-	if e.leads() {
+	if e.proposalLeads() {
 		return true
 	}
 	leader := e.proposal.leader
 	for _, id := range e.voters {
 		c := e.roundVotes[id]
 		follows := c.state == proto.Following && c.leader == leader
-		if !e.supports(id) && !follows && e.candidate(id) && (!e.lost[id] && !e.excludes(id) || id == leader) {
+		if !e.supports(id) && !follows && e.candidate(id) && (!e.lost[id] && !e.isFailedLeader(id) || id == leader) {
 			return false
 		}
 	}
@@ -241,7 +241,7 @@ func (e *election) canSkipWait() bool {
 // beats reports whether new is better than old
 // (docs/protocol/election.md#order-of-votes).
 func (e *election) beats(new, old vote) bool {
-	return e.committedConfig.Weight(new.leader) != 0 && new.after(old) && !e.rejects(new.leader)
+	return e.committedConfig.Weight(new.leader) != 0 && new.after(old) && !e.hasOtherLineage(new.leader)
 }
 
 // candidate reports whether a voter may be elected, in this membership or the next.

@@ -135,7 +135,7 @@ func (s *electionScript) do(f []string) []string {
 		s.e.reachable(scriptInt(s.t, list[0]), f[0] == "up")
 	case "shun":
 		shunned := scriptInt(s.t, list[0])
-		s.e.excludes = func(sid int64) bool { return sid == shunned }
+		s.e.isFailedLeader = func(sid int64) bool { return sid == shunned }
 	case "oracle":
 		s.e.oracle.answer(s.now, time.Second, list[0] == "yes")
 		s.e.tick(s.now)

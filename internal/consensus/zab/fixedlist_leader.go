@@ -98,7 +98,7 @@ const maxTransfers = 3
 // transferLeadership passes the lead to a server that all lists name: see fixedlist.View.PreferredLeaders.
 func (f *fixedList) transferLeadership() {
 	l := f.p.lead
-	canTransfer := l != nil && l.serving() && !l.leaving
+	canTransfer := l != nil && l.serving() && !l.transferring
 	if !canTransfer || f.transfers >= maxTransfers {
 		return
 	}

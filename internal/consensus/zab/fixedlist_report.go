@@ -114,7 +114,7 @@ func (f *fixedList) forget(sid int64) {
 // report repeats this server's vote to those that need its Status.
 func (f *fixedList) report() {
 	p := f.p
-	if p.settling {
+	if p.awaitingDisk {
 		return
 	}
 	missing := func(id int64) bool {

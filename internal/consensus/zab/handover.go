@@ -14,13 +14,13 @@ const whyTransfer = "transferring leadership"
 // handOver steps down in favour of the most advanced follower. This server votes for it, so
 // the others agree at once. Without such a follower this server stays the leader.
 func (l *leader) handOver(ev HandOver) {
-	before := l.ending
-	l.ending = before || ev.Ends
+	before := l.shuttingDown
+	l.shuttingDown = before || ev.Ends
 	if !l.serving() || l.replacing() || !l.hasHeir() {
-		l.ending, l.p.out.Kept = before, true
+		l.shuttingDown, l.p.out.Kept = before, true
 		return
 	}
-	l.leaving = true
+	l.transferring = true
 	l.tryLeave()
 }
 
@@ -30,7 +30,7 @@ func (l *leader) handOverTo(heirs []int64) bool {
 	if l.replacing() || !slices.ContainsFunc(l.learners, isHeir) {
 		return false
 	}
-	l.p.line(false, "transferring leadership: this server was removed from a voter's server list", "heirs", heirs)
+	l.p.logLine(false, "transferring leadership: this server was removed from a voter's server list", "heirs", heirs)
 	l.heirs = heirs
 	l.handOver(HandOver{})
 	return true
@@ -47,7 +47,7 @@ func (l *leader) mayLead(f *learnerLink) bool {
 }
 
 func (l *leader) hasHeir() bool {
-	return slices.ContainsFunc(l.learners, l.mayLead) && (!l.ending || l.dispensable())
+	return slices.ContainsFunc(l.learners, l.mayLead) && (!l.shuttingDown || l.dispensable())
 }
 
 // dispensable reports whether the up-to-date followers are a quorum without this server. If
@@ -62,7 +62,7 @@ func (l *leader) dispensable() bool {
 
 // tryLeave steps down once every proposal is committed and a follower has them all.
 func (l *leader) tryLeave() {
-	if !l.leaving || !l.serving() || l.p.lastCommitted < l.p.last {
+	if !l.transferring || !l.serving() || l.p.lastCommitted < l.p.last {
 		return
 	}
 	left := l.hasHeir()
@@ -79,9 +79,9 @@ func (l *leader) tryLeave() {
 	case heir != nil:
 		l.p.heir = heir.sid
 		l.p.heirEnds = l.p.now + l.p.opt.sync()
-		l.p.line(false, "transferring leadership", "to", heir.sid)
+		l.p.logLine(false, "transferring leadership", "to", heir.sid)
 		l.p.look(whyTransfer)
-	case l.rolling:
+	case l.epochExhausted:
 		l.p.look("the epoch has no zxids left")
 	case !left:
 		// The last heir has left. Proposals were dropped meanwhile, so this epoch cannot go

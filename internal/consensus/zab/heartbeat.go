@@ -127,24 +127,24 @@ func (l *leader) membersChange() {
 }
 
 // hearLeader is called for each batch of packets from the leader or the observer master.
-func (f *learner) hearLeader() {
-	p := f.p
+func (ln *learner) hearLeader() {
+	p := ln.p
 	p.detector.LeaderSpeaks(p.detector.view())
-	f.lastHeard = p.now
-	if f.state >= ackedHistory {
+	ln.lastHeard = p.now
+	if ln.state >= ackedHistory {
 		p.detector.HearLeader(p.now)
 	}
 }
 
 // ping answers a PING of the leader or the observer master.
-func (f *learner) ping(k *Packet) {
-	p := f.p
+func (ln *learner) ping(k *Packet) {
+	p := ln.p
 	d := &p.detector
 	b := liveness.ParseBeat(k.Data)
 	beats := b != nil && !p.opt.posesAsOlderServer()
-	f.ahead = k.Zxid
-	d.RecordPing(&f.pings, beats, f.state >= ackedHistory)
-	if f.state != serving {
+	ln.ahead = k.Zxid
+	d.RecordPing(&ln.pings, beats, ln.state >= ackedHistory)
+	if ln.state != serving {
 		return
 	}
 	p.followKeeper(beats && b.Keeper)
@@ -152,13 +152,13 @@ func (f *learner) ping(k *Packet) {
 	reply := Packet{Packet: proto.Packet{Type: proto.PacketPing, Zxid: k.Zxid, Data: k.Data, Auth: k.Auth}, Body: Body{Report: p.now}}
 	if !beats {
 		d.RenewByPlainPing(p.now)
-		p.send(f.link, reply)
+		p.send(ln.link, reply)
 		return
 	}
 
 	b.Quick = b.Quick && p.opt.Quick
-	d.RenewByBeat(p.now, &f.pings, *b)
-	bits, reports := d.Answer(p.now, p.started, &f.pings)
+	d.RenewByBeat(p.now, &ln.pings, *b)
+	bits, reports := d.Answer(p.now, p.started, &ln.pings)
 	if p.opt.Quick {
 		bits |= liveness.AnswerQuick
 	}
@@ -170,5 +170,5 @@ func (f *learner) ping(k *Packet) {
 	if !reports {
 		reply.Body.Report = 0
 	}
-	p.send(f.link, reply)
+	p.send(ln.link, reply)
 }

@@ -75,9 +75,9 @@ func (p *Peer) offerKeeper(lacking string) {
 	p.detector.Lease.Keeper = offered
 	p.keeperLacking = lacking
 	if offered {
-		p.line(false, "Keeper's operations are offered")
+		p.logLine(false, "Keeper's operations are offered")
 	} else {
-		p.line(true, "Keeper's operations are not offered", "because", lacking)
+		p.logLine(true, "Keeper's operations are not offered", "because", lacking)
 	}
 }
 

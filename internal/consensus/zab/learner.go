@@ -27,7 +27,7 @@ type learner struct {
 	began     time.Duration
 	link      LinkID
 	lastHeard time.Duration
-	via       string // DIFF, TRUNC or SNAP
+	syncKind  string // DIFF, TRUNC or SNAP
 
 	observer bool
 	offered  *lineage.Lineage // the leader's lineage; nil if it has sent none
@@ -86,78 +86,78 @@ func newLearner(p *Peer, leader int64) *learner {
 }
 
 // start dials the leader. An observer may dial an observer master instead, and may wait a random time first.
-func (f *learner) start() {
-	p := f.p
+func (ln *learner) start() {
+	p := ln.p
 	wait := time.Duration(0)
-	if f.observer {
-		again := true
+	if ln.observer {
+		mustWait := true
 		if p.opt.MasterPort != 0 {
-			f.server, again = p.masters.next(p)
+			ln.server, mustWait = p.masters.next(p)
 		}
-		if again {
+		if mustWait {
 			wait = p.jitter(p.opt.DialDelay)
 		}
 	}
 	if wait == 0 {
-		f.dial()
+		ln.dial()
 		return
 	}
-	f.dialAt = p.now + wait
-	f.lastHeard = f.dialAt
+	ln.dialAt = p.now + wait
+	ln.lastHeard = ln.dialAt
 }
 
 // handleStaleLeader handles an elected leader whose epoch is older than this server's last transaction. A quorum began
 // that later epoch, so the votes may be stale, and the server starts another election. If the result persists, either
 // the others have lost their data or this server has another ensemble's. It then stops, because the leader would erase
 // its data. (A leader with a different lineage is rejected earlier, in the election.)
-func (f *learner) handleStaleLeader(epoch int64) {
-	p := f.p
+func (ln *learner) handleStaleLeader(epoch int64) {
+	p := ln.p
 	p.staleLeaders++
 	if p.staleLeaders > 2 {
 		p.out.Stop = fmt.Errorf("server %d is the leader in epoch %d, "+
 			"but lacks the znodes that this server has from epoch %d, "+dataLossAdvice,
-			f.leader, epoch, p.last.Epoch())
+			ln.leader, epoch, p.last.Epoch())
 		return
 	}
-	p.look("the leader's epoch is older than this server's last transaction", "leader", f.leader, "epoch", epoch,
+	p.look("the leader's epoch is older than this server's last transaction", "leader", ln.leader, "epoch", epoch,
 		"zxid", p.last)
 	p.lookAt = p.now + liveness.RetryPause
 }
 
-func (f *learner) dial() {
-	p := f.p
-	f.dialAt = 0
-	m, ok := p.committedConfig.Member(f.server)
+func (ln *learner) dial() {
+	p := ln.p
+	ln.dialAt = 0
+	m, ok := p.committedConfig.Member(ln.server)
 	if !ok && p.proposedConfig != nil {
-		m, ok = p.proposedConfig.Member(f.server)
+		m, ok = p.proposedConfig.Member(ln.server)
 	}
 	if !ok {
-		p.look(fmt.Sprintf("the elected leader %d is not in the membership", f.leader))
+		p.look(fmt.Sprintf("the elected leader %d is not in the membership", ln.leader))
 		return
 	}
-	d := &Dial{Leader: f.server, Member: m, Timeout: time.Duration(p.opt.ConnectLimit) * p.opt.Tick}
-	if f.observer {
+	d := &Dial{Leader: ln.server, Member: m, Timeout: time.Duration(p.opt.ConnectLimit) * p.opt.Tick}
+	if ln.observer {
 		d.Port = p.opt.MasterPort
 	}
 	p.out.Dial = d
 }
 
-func (f *learner) leave() {
-	if f.link != 0 {
-		f.p.close(f.link, "this server is no longer a follower")
+func (ln *learner) leave() {
+	if ln.link != 0 {
+		ln.p.close(ln.link, "this server is no longer a follower")
 	}
 }
 
 // linkUp starts discovery by sending FOLLOWERINFO or OBSERVERINFO.
-func (f *learner) linkUp(id LinkID) {
-	p := f.p
-	f.link, f.state, f.lastHeard = id, sentInfo, p.now
-	pkt := packet(proto.PacketFollowerInfo, epochZxid(max(p.acceptedEpoch, p.descent.forgottenEpoch(f.leader))))
-	if f.observer {
+func (ln *learner) linkUp(id LinkID) {
+	p := ln.p
+	ln.link, ln.state, ln.lastHeard = id, sentInfo, p.now
+	pkt := packet(proto.PacketFollowerInfo, epochZxid(max(p.acceptedEpoch, p.descent.forgottenEpoch(ln.leader))))
+	if ln.observer {
 		pkt.Type = proto.PacketObserverInfo
 	}
 	pkt.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol,
-		ConfigVersion: p.versionFor(f.server)})
+		ConfigVersion: p.versionFor(ln.server)})
 	p.send(id, p.descent.withCard(pkt))
 }
 
@@ -168,140 +168,140 @@ const (
 	redialPause = 20 * time.Millisecond
 )
 
-func (f *learner) linkDown(ev LinkDown) {
-	if f.link == 0 && f.state != dialing {
+func (ln *learner) linkDown(ev LinkDown) {
+	if ln.link == 0 && ln.state != dialing {
 		return
 	}
-	up := f.link != 0
-	f.link = 0
-	if up && f.state == sentInfo && f.server == f.leader && f.p.now < f.began+redialFor {
-		f.state, f.dialAt = dialing, f.p.now+redialPause
-		f.lastHeard = f.dialAt
+	up := ln.link != 0
+	ln.link = 0
+	if up && ln.state == sentInfo && ln.server == ln.leader && ln.p.now < ln.began+redialFor {
+		ln.state, ln.dialAt = dialing, ln.p.now+redialPause
+		ln.lastHeard = ln.dialAt
 		return
 	}
-	if up && f.server == f.leader { // so that the election does not wait for the old leader
-		f.p.election.reachable(f.leader, false)
+	if up && ln.server == ln.leader { // so that the election does not wait for the old leader
+		ln.p.election.reachable(ln.leader, false)
 	}
 	if !up {
-		f.p.detector.DialFailed(f.p.now, f.attempt())
+		ln.p.detector.DialFailed(ln.p.now, ln.attempt())
 	}
-	f.p.look("lost the connection to the leader", "leader", f.leader, "via", f.server, "err", ev.Err)
+	ln.p.look("lost the connection to the leader", "leader", ln.leader, "via", ln.server, "err", ev.Err)
 }
 
 // timeout returns how long the leader may be unresponsive in the current state.
-func (f *learner) timeout() time.Duration {
+func (ln *learner) timeout() time.Duration {
 	switch {
-	case f.state == dialing:
+	case ln.state == dialing:
 		// The driver has its own, shorter timeout for dialling.
-		return f.p.opt.init() + time.Duration(f.p.opt.ConnectLimit)*f.p.opt.Tick
-	case f.state < savingHistory:
-		return f.p.opt.init()
-	case f.state == savingHistory:
-		return 2 * f.p.opt.init() // writing a snapshot may take long
+		return ln.p.opt.init() + time.Duration(ln.p.opt.ConnectLimit)*ln.p.opt.Tick
+	case ln.state < savingHistory:
+		return ln.p.opt.init()
+	case ln.state == savingHistory:
+		return 2 * ln.p.opt.init() // writing a snapshot may take long
 	}
-	return f.p.opt.sync()
+	return ln.p.opt.sync()
 }
 
-func (f *learner) tick() {
-	if f.dialAt != 0 && f.p.now >= f.dialAt {
-		f.dial()
-		if f.p.learn != f {
+func (ln *learner) tick() {
+	if ln.dialAt != 0 && ln.p.now >= ln.dialAt {
+		ln.dial()
+		if ln.p.learn != ln {
 			return
 		}
 	}
-	if f.giveUp() {
+	if ln.giveUp() {
 		return
 	}
-	if f.p.now >= f.lastHeard+f.timeout() && f.p.restoring == nil && !f.p.detector.Health.Busy {
-		f.p.look(fmt.Sprintf("no response from the leader for %s", f.timeout()), "leader", f.leader)
+	if ln.p.now >= ln.lastHeard+ln.timeout() && ln.p.restoring == nil && !ln.p.detector.Health.Busy {
+		ln.p.look(fmt.Sprintf("no response from the leader for %s", ln.timeout()), "leader", ln.leader)
 		return
 	}
-	f.ask()
-	if f.state == savingHistory {
-		f.sendKeepalive()
+	ln.ask()
+	if ln.state == savingHistory {
+		ln.sendKeepalive()
 	}
 }
 
 // sendKeepalive periodically sends the leader a vote until NEWLEADER is acknowledged. Otherwise the leader would drop
 // this learner after initLimit, and start the same long synchronisation again.
-func (f *learner) sendKeepalive() {
-	if f.p.now >= f.keepaliveAt {
-		f.keepaliveAt = f.p.now + f.p.opt.init()/4
-		f.p.election.send(f.server, f.p.election.current)
+func (ln *learner) sendKeepalive() {
+	if ln.p.now >= ln.keepaliveAt {
+		ln.keepaliveAt = ln.p.now + ln.p.opt.init()/4
+		ln.p.election.send(ln.server, ln.p.election.result)
 	}
 }
 
 // wake returns when tick is next needed.
-func (f *learner) wake() time.Duration {
-	if f.p.restoring != nil || f.p.detector.Health.Busy {
+func (ln *learner) wake() time.Duration {
+	if ln.p.restoring != nil || ln.p.detector.Health.Busy {
 		return never
 	}
-	if f.dialAt != 0 {
-		return f.dialAt
+	if ln.dialAt != 0 {
+		return ln.dialAt
 	}
-	if f.state == savingHistory {
-		return min(f.keepaliveAt, f.lastHeard+f.timeout())
+	if ln.state == savingHistory {
+		return min(ln.keepaliveAt, ln.lastHeard+ln.timeout())
 	}
-	if f.state == serving && f.doubts() {
-		return min(f.askAt, f.lastHeard+f.timeout())
+	if ln.state == serving && ln.doubts() {
+		return min(ln.askAt, ln.lastHeard+ln.timeout())
 	}
-	return f.lastHeard + f.timeout()
+	return ln.lastHeard + ln.timeout()
 }
 
-func (f *learner) received(ev Received) {
-	f.hearLeader()
-	f.process(ev.Packets)
+func (ln *learner) received(ev Received) {
+	ln.hearLeader()
+	ln.process(ev.Packets)
 }
 
 // process handles packets in order, after any postponed ones. It postpones the rest if one of them starts a restore.
-func (f *learner) process(packets []Packet) {
-	p := f.p
-	if len(f.postponed) > 0 {
-		f.postponed = append(f.postponed, packets...)
-		packets, f.postponed = f.postponed, nil
+func (ln *learner) process(packets []Packet) {
+	p := ln.p
+	if len(ln.postponed) > 0 {
+		ln.postponed = append(ln.postponed, packets...)
+		packets, ln.postponed = ln.postponed, nil
 	}
-	f.batchEnd = lastProposal(packets)
+	ln.batchEnd = lastProposal(packets)
 	for i := range packets {
 		if p.restoring != nil {
-			f.postponed = append(f.postponed, packets[i:]...)
+			ln.postponed = append(ln.postponed, packets[i:]...)
 			return
 		}
-		if err := f.handlePacket(&packets[i]); err != nil {
-			p.look(err.Error(), "leader", f.leader)
+		if err := ln.handlePacket(&packets[i]); err != nil {
+			p.look(err.Error(), "leader", ln.leader)
 		}
-		if p.learn != f || p.out.Stop != nil {
+		if p.learn != ln || p.out.Stop != nil {
 			return
 		}
 	}
-	f.sendAcks()
+	ln.sendAcks()
 	if p.master != nil {
 		p.master.settle()
 	}
-	f.startServing()
+	ln.startServing()
 }
 
 // handlePacket dispatches one packet by the learner's state. An error makes the learner leave this leader.
-func (f *learner) handlePacket(pkt *Packet) error {
+func (ln *learner) handlePacket(pkt *Packet) error {
 	switch {
 	case pkt.Type == proto.PacketPing:
-		f.ping(pkt)
-		if f.p.master != nil {
-			f.p.master.ping()
+		ln.ping(pkt)
+		if ln.p.master != nil {
+			ln.p.master.ping()
 		}
 		return nil
 	case pkt.Type == packetLineage:
-		return f.named(pkt)
-	case f.state == sentInfo:
-		return f.handleLeaderInfo(pkt)
-	case f.state == sentEpoch:
-		return f.beginSync(pkt)
-	case f.state == receivingHistory || f.state == savingHistory || f.state == ackedHistory:
-		if err := f.handleSyncPacket(pkt); err != nil {
+		return ln.named(pkt)
+	case ln.state == sentInfo:
+		return ln.handleLeaderInfo(pkt)
+	case ln.state == sentEpoch:
+		return ln.beginSync(pkt)
+	case ln.state == receivingHistory || ln.state == savingHistory || ln.state == ackedHistory:
+		if err := ln.handleSyncPacket(pkt); err != nil {
 			return err
 		}
-		return f.saveIfComplete()
-	case f.state == serving:
-		return f.handleBroadcast(pkt)
+		return ln.saveIfComplete()
+	case ln.state == serving:
+		return ln.handleBroadcast(pkt)
 	}
 	return fmt.Errorf("the leader sent an unexpected packet of type %d during the handshake", pkt.Type)
 }

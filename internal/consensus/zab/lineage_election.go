@@ -89,7 +89,7 @@ func (d *descentCheck) lookedUp(ev LookedUp) {
 // respond sends a vote to a server that waits for the comparison of its sample, unless one is queued.
 func (d *descentCheck) respond(sid int64) {
 	e := d.p.election
-	if d.check == nil || d.p.settling || !d.check.OwesResponse(sid) {
+	if d.check == nil || d.p.awaitingDisk || !d.check.OwesResponse(sid) {
 		return
 	}
 	switch {
@@ -97,7 +97,7 @@ func (d *descentCheck) respond(sid int64) {
 	case e.looking:
 		e.send(sid, e.proposal)
 	default:
-		e.send(sid, e.current)
+		e.send(sid, e.result)
 	}
 }
 
@@ -190,7 +190,7 @@ func (d *descentCheck) tick() time.Duration {
 	}
 	if d.currentRestraint() != d.restraint {
 		if d.restraint.Abstains && p.now >= d.waitEnds() && d.check.Lineage().Seeded(p.sid) {
-			p.line(true, "this server's data was copied from elsewhere, "+
+			p.logLine(true, "this server's data was copied from elsewhere, "+
 				"and it is now voting without the unresponsive voters. If one of them has later transactions, "+
 				"that voter will save a copy of its files and discard those transactions when it joins",
 				"waited", p.opt.sync())

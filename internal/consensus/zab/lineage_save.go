@@ -99,7 +99,7 @@ func (d *descentCheck) serves() {
 		return
 	}
 	if d.check.Lineage().Requested != nil {
-		d.p.line(true, "recovery canceled: this server found a leader that is already serving")
+		d.p.logLine(true, "recovery canceled: this server found a leader that is already serving")
 	}
 	if d.check.Serves(d.isSoleVoter()) {
 		d.save(d.check.Lineage(), d.p.epoch, nil)

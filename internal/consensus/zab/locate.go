@@ -12,7 +12,7 @@ import (
 // address still leads to where it listens.
 func (l *leader) keeps(c *quorum.Config) bool {
 	was, now := l.addrs(c)
-	return c.IsVoter(l.p.sid) && (l.located != 0 && l.located == c.Version || sameQuorumPorts(was, now, quorum.SameHost))
+	return c.IsVoter(l.p.sid) && (l.sameAddressVersion != 0 && l.sameAddressVersion == c.Version || sameQuorumPorts(was, now, quorum.SameHost))
 }
 
 // addrs returns this server's addresses in the committed membership and in c.
@@ -27,20 +27,20 @@ func (l *leader) addrs(c *quorum.Config) (was, now []quorum.Addr) {
 func (l *leader) locate(e Entry) {
 	was, now := l.addrs(e.Config)
 	anywhere := func(string, string) bool { return true }
-	l.locating = e.Config.IsVoter(l.p.sid) && !l.keeps(e.Config) && sameQuorumPorts(was, now, anywhere)
-	if l.locating {
+	l.checkingAddress = e.Config.IsVoter(l.p.sid) && !l.keeps(e.Config) && sameQuorumPorts(was, now, anywhere)
+	if l.checkingAddress {
 		l.p.out.Locate = &Locate{Zxid: e.Zxid, Was: was, Now: now}
 	}
 }
 
 // found handles the driver's answer.
 func (l *leader) found(ev Located) {
-	if !l.locating || ev.Zxid != l.reconfig {
+	if !l.checkingAddress || ev.Zxid != l.reconfig {
 		return
 	}
-	l.locating = false
+	l.checkingAddress = false
 	if ev.Same {
-		l.located = int64(ev.Zxid)
+		l.sameAddressVersion = int64(ev.Zxid)
 	}
 	l.advanceCommit()
 }

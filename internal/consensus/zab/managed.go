@@ -173,9 +173,9 @@ func (m *managedMembers) endStep() {
 func (m *managedMembers) beginToVote() {
 	p := m.p
 	if floor, ok := m.Floor(); ok {
-		p.line(true, "recovering the ensemble from the surviving data", "zxid", proto.Zxid(floor.Zxid))
+		p.logLine(true, "recovering the ensemble from the surviving data", "zxid", proto.Zxid(floor.Zxid))
 	} else {
-		p.line(false, "no voter has data: bootstrapping a new ensemble")
+		p.logLine(false, "no voter has data: bootstrapping a new ensemble")
 	}
 	m.beginAt(0)
 	p.election.begin(p.now, p.ownVote())

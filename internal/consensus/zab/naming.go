@@ -216,7 +216,7 @@ func (l *leader) settleName() {
 		return
 	}
 	if next.Settled {
-		p.line(false, "assigned a lineage ID, which identifies this ensemble's data",
+		p.logLine(false, "assigned a lineage ID, which identifies this ensemble's data",
 			"id", next.ID, "origin", next.Origin.String())
 	}
 	if next.Settled && next.Origin.Kind == lineage.Minority {
@@ -227,17 +227,17 @@ func (l *leader) settleName() {
 }
 
 // named handles the lineage that the leader or the observer master gives.
-func (f *learner) named(k *Packet) error {
+func (ln *learner) named(k *Packet) error {
 	l, err := lineage.Decode(k.Data)
 	switch {
 	case err != nil:
 		return fmt.Errorf("the leader's lineage cannot be read: %w", err)
-	case f.p.descent.check == nil || f.state < sentEpoch:
+	case ln.p.descent.check == nil || ln.state < sentEpoch:
 		return errors.New("the leader sent its lineage ID at an unexpected point in the handshake")
 	}
-	f.offered = &l
-	if f.state > receivingHistory && !f.awaitsQuorum() {
-		f.takeLineage()
+	ln.offered = &l
+	if ln.state > receivingHistory && !ln.awaitsQuorum() {
+		ln.takeLineage()
 	}
 	return nil
 }
@@ -247,70 +247,70 @@ func (f *learner) named(k *Packet) error {
 // The lineage comes first, so that a crash never leaves the leader's transactions under another name. But
 // where a tree replaces other data the lineage comes last, so that a crash never leaves that data under
 // the leader's name. The tree then shows its descent by its content.
-func (f *learner) saveUnderLineage() error {
-	check := f.p.descent.check
+func (ln *learner) saveUnderLineage() error {
+	check := ln.p.descent.check
 	if check == nil {
-		return f.saveHistory()
+		return ln.saveHistory()
 	}
-	if f.snap && check.SetSnapshotEnd(f.snapshotEnd) {
-		f.p.descent.saveFile()
+	if ln.snap && check.SetSnapshotEnd(ln.snapshotEnd) {
+		ln.p.descent.saveFile()
 	}
-	if f.awaitsQuorum() {
-		return f.saveHistory()
+	if ln.awaitsQuorum() {
+		return ln.saveHistory()
 	}
-	replaces := f.snap && f.offered != nil && !check.Card().Blank()
+	replaces := ln.snap && ln.offered != nil && !check.Card().Blank()
 	if replaces {
-		f.noteWhoseTree()
+		ln.noteWhoseTree()
 	} else {
-		f.takeLineage()
+		ln.takeLineage()
 	}
-	if err := f.saveHistory(); err != nil {
+	if err := ln.saveHistory(); err != nil {
 		return err
 	}
 	if replaces {
-		f.takeLineage()
+		ln.takeLineage()
 	}
 	return nil
 }
 
 // noteWhoseTree saves the leader's id before the leader's tree: see descent.Check.RecordTreeOf.
-func (f *learner) noteWhoseTree() {
-	changed := f.p.descent.check.RecordTreeOf(*f.offered)
+func (ln *learner) noteWhoseTree() {
+	changed := ln.p.descent.check.RecordTreeOf(*ln.offered)
 	if changed {
-		f.p.descent.saveFile()
+		ln.p.descent.saveFile()
 	}
 }
 
 // awaitsQuorum reports whether this server must keep its own lineage until UPTODATE. With the leader's it
 // would be an ordinary member, and a later leader could truncate what it has acknowledged alone.
-func (f *learner) awaitsQuorum() bool {
-	check := f.p.descent.check
-	return check != nil && f.state != serving && f.offered != nil && f.offered.Served && check.Lineage().HasOwnWrites()
+func (ln *learner) awaitsQuorum() bool {
+	check := ln.p.descent.check
+	return check != nil && ln.state != serving && ln.offered != nil && ln.offered.Served && check.Lineage().HasOwnWrites()
 }
 
 // takeLineage saves the lineage that the leader has offered. A leader that has offered none may have any history.
-func (f *learner) takeLineage() {
-	p, d := f.p, &f.p.descent
-	own, l := d.check.Card(), f.offered
+func (ln *learner) takeLineage() {
+	p, d := ln.p, &ln.p.descent
+	own, l := d.check.Card(), ln.offered
 	switch {
 	case l == nil:
 		if own.Settled || !own.Served {
-			d.save(own.Unsettled(), f.epoch, nil)
+			d.save(own.Unsettled(), ln.epoch, nil)
 		}
 	case own.Settled && own.ID == l.ID:
 	case l.Settled:
-		d.save(*l, f.epoch, nil)
+		d.save(*l, ln.epoch, nil)
 		if p.master != nil {
 			p.master.tell()
 		}
 	default:
-		d.save(*l, f.epoch, func() { p.send(f.link, lineagePacket(*l)) })
+		d.save(*l, ln.epoch, func() { p.send(ln.link, lineagePacket(*l)) })
 	}
 }
 
 // checkContinuation returns an error if a DIFF or TRUNC would continue this server's log with another history.
-func (f *learner) checkContinuation(k *Packet) error {
-	check := f.p.descent.check
+func (ln *learner) checkContinuation(k *Packet) error {
+	check := ln.p.descent.check
 	text, ok := identity(k, afterScheme)
 	if !ok || check == nil {
 		return nil
@@ -341,9 +341,9 @@ func lastOfTree(k *Packet) (lineage.Txn, error) {
 
 // hasUncheckedWrites reports whether this server has acknowledged writes alone, and its leader cannot say
 // whether it has them. Only the way in which such a leader synchronises tells something.
-func (f *learner) hasUncheckedWrites() bool {
-	check := f.p.descent.check
-	if check == nil || f.offered != nil || check.CardOf(f.server) != nil {
+func (ln *learner) hasUncheckedWrites() bool {
+	check := ln.p.descent.check
+	if check == nil || ln.offered != nil || check.CardOf(ln.server) != nil {
 		return false
 	}
 	return check.Lineage().HasOwnWrites() || check.Card().SoleVoter

@@ -61,7 +61,7 @@ func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 		return false
 	}
 	other, two := c.Partner(l.p.sid)
-	if !two || !l.serving() && !l.p.election.solo && !l.p.election.lost[other] {
+	if !two || !l.serving() && !l.p.election.wonAlone && !l.p.election.lost[other] {
 		return false
 	}
 	for _, f := range l.learners {
@@ -75,16 +75,16 @@ func (l *leader) oracleAllowsAlone(c *quorum.Config) bool {
 // continueAlone does the work that waited for the other voter, if the oracle allows it.
 func (l *leader) continueAlone() {
 	if !l.oracleAllowsAlone(l.p.committedConfig) {
-		l.alone = false
+		l.leadsAlone = false
 		return
 	}
 	l.checkInfos()
 	l.checkEpochs()
 	l.checkNewLeader()
 	l.advanceCommit()
-	if l.serving() && !l.alone {
-		l.alone = true
-		l.p.line(true, "leading alone: the other voter does not follow, and the oracle allows it")
+	if l.serving() && !l.leadsAlone {
+		l.leadsAlone = true
+		l.p.logLine(true, "leading alone: the other voter does not follow, and the oracle allows it")
 	}
 }
 

@@ -61,7 +61,7 @@ type Peer struct {
 
 	role         proto.PeerState
 	stage        Stage
-	settling     bool // LOOKING, but not voting until the disk operations are done; see settle
+	awaitingDisk bool // LOOKING, but not voting until the disk operations are done; see settle
 	election     *election
 	lead         *leader
 	learn        *learner
@@ -110,7 +110,7 @@ func New(opt Options, st State) *Peer {
 		lastCommitted:   st.LastZxid,
 		fuzzyUpTo:       st.Shows,
 		window:          window{max: opt.Window, maxBytes: opt.WindowBytes},
-		settling:        true,
+		awaitingDisk:    true,
 	}
 	if st.Seen != nil && st.Seen.Version > st.Committed.Version {
 		p.proposedConfig = st.Seen
@@ -120,8 +120,8 @@ func New(opt Options, st State) *Peer {
 	p.election = newElection(electionOptions{sid: p.sid, minNotify: opt.MinNotify, maxNotify: opt.MaxNotify,
 		finalize: opt.Finalize})
 	p.election.membership(p.committedConfig, p.proposedConfig)
-	p.election.echoes = p.echoes
-	p.election.observes = p.runsAsObserver
+	p.election.echoesMessages = p.echoes
+	p.election.runsAsObserver = p.runsAsObserver
 
 	p.initDetector()
 
@@ -238,7 +238,7 @@ func (p *Peer) runDueWork() {
 		return
 	}
 	p.detector.retreat()
-	if p.settling {
+	if p.awaitingDisk {
 		p.settle()
 	}
 	restraintEnds := p.descent.tick()
@@ -259,7 +259,7 @@ func (p *Peer) runDueWork() {
 	extensionsDue = min(extensionsDue, p.managed.tick())
 	extensionsDue = min(extensionsDue, p.list.tick())
 	extensionsDue = min(extensionsDue, p.succession.tick())
-	if p.settling { // a role was left just now
+	if p.awaitingDisk { // a role was left just now
 		p.settle()
 	}
 	wake := p.detector.tick()
@@ -280,7 +280,7 @@ func (p *Peer) runDueWork() {
 	if p.master != nil {
 		wake = min(wake, p.master.nextOverdue())
 	}
-	if p.settling && p.lookAt > p.now {
+	if p.awaitingDisk && p.lookAt > p.now {
 		wake = min(wake, p.lookAt)
 	}
 	p.out.Wake = wake
@@ -344,8 +344,8 @@ func (p *Peer) send(link LinkID, packets ...Packet) {
 
 func (p *Peer) close(link LinkID, why string) { p.out.Close = append(p.out.Close, Closing{link, why}) }
 
-// line adds a line to the operator's log.
-func (p *Peer) line(warn bool, text string, args ...any) {
+// logLine adds a line to the operator's log.
+func (p *Peer) logLine(warn bool, text string, args ...any) {
 	p.out.Log = append(p.out.Log, Line{warn, text, args})
 }
 

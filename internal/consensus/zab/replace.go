@@ -57,7 +57,7 @@ func (l *leader) replace(ev Replace) {
 	if !l.canRenew() && p.committedConfig.Quorum(l.reaches) {
 		return // it would need an election, which the others could win
 	}
-	p.line(false, "restoring a backup")
+	p.logLine(false, "restoring a backup")
 	p.peerAcceptedEpoch = max(p.peerAcceptedEpoch, ev.After)
 	p.renewal = renewal{stallAt: p.now + p.opt.sync()}
 	l.commitsStopped, p.stage = true, Synchronization
@@ -66,7 +66,9 @@ func (l *leader) replace(ev Replace) {
 }
 
 // isChanging reports whether this leader is about to leave its epoch, or has a reconfig in flight.
-func (l *leader) isChanging() bool { return l.leaving || l.commitsStopped || l.p.proposedConfig != nil }
+func (l *leader) isChanging() bool {
+	return l.transferring || l.commitsStopped || l.p.proposedConfig != nil
+}
 
 // replacing reports whether this leader is loading new data.
 func (l *leader) replacing() bool { return l.p.restoring != nil }
@@ -124,7 +126,7 @@ func (p *Peer) tickRenewal() time.Duration {
 	switch l := p.lead; {
 	case l != nil && l.replacing():
 		return l.tickReplace()
-	case len(r.held) == 0 || p.settling:
+	case len(r.held) == 0 || p.awaitingDisk:
 		return never
 	case l == nil || l.phase >= epochAcked:
 		p.release()
@@ -144,7 +146,7 @@ func (l *leader) announceRenewal() {
 	for _, f := range slices.Clone(r.held) {
 		switch {
 		case !p.remote(f.sid).plain:
-			p.election.send(f.sid, p.election.current)
+			p.election.send(f.sid, p.election.result)
 		case l.phase < epochChosen && l.isNamedWithout(f.sid):
 			p.close(f.link, whyRestored)
 			r.held = slices.DeleteFunc(r.held, func(h *learnerLink) bool { return h == f })
@@ -219,13 +221,13 @@ func (p *Peer) renews() int64 {
 
 // followRenewal follows this server's leader into its next epoch. A stale announcement names an earlier epoch.
 func (p *Peer) followRenewal(ev Notified) {
-	f := p.learn
-	if f == nil || f.observer || ev.From != f.leader {
+	ln := p.learn
+	if ln == nil || ln.observer || ev.From != ln.leader {
 		return
 	}
-	renewsThisEpoch := ev.Extra != nil && f.epoch != 0 && ev.Extra.Renews == f.epoch
+	renewsThisEpoch := ev.Extra != nil && ln.epoch != 0 && ev.Extra.Renews == ln.epoch
 	if renewsThisEpoch {
-		p.appointed = &vote{leader: f.leader, zxid: p.last, round: p.election.round, peerEpoch: f.epoch}
-		p.look(whyRestored, "leader", f.leader)
+		p.appointed = &vote{leader: ln.leader, zxid: p.last, round: p.election.round, peerEpoch: ln.epoch}
+		p.look(whyRestored, "leader", ln.leader)
 	}
 }

@@ -42,36 +42,36 @@ type report struct{ leader, peerEpoch int64 }
 // rival watches the votes while this server observes behind a master. Stale votes may have
 // named the wrong leader. A direct connection would reveal that, but a master serves observers
 // whatever leader they expect.
-func (f *learner) rival(ev Notified) {
-	if !f.doubts() || ev.Note.State != proto.Leading && ev.Note.State != proto.Following {
+func (ln *learner) rival(ev Notified) {
+	if !ln.doubts() || ev.Note.State != proto.Leading && ev.Note.State != proto.Following {
 		return
 	}
-	if f.reports == nil {
-		f.reports = map[int64]report{}
+	if ln.reports == nil {
+		ln.reports = map[int64]report{}
 	}
-	f.reports[ev.From] = report{ev.Note.Leader, ev.Note.PeerEpoch}
-	f.confirm()
+	ln.reports[ev.From] = report{ev.Note.Leader, ev.Note.PeerEpoch}
+	ln.confirm()
 }
 
 // doubts reports whether this server's leader is still unconfirmed.
-func (f *learner) doubts() bool { return f.p.opt.MasterPort != 0 && f.observer && !f.confirmed }
+func (ln *learner) doubts() bool { return ln.p.opt.MasterPort != 0 && ln.observer && !ln.confirmed }
 
 // confirm adopts the leader that a quorum reports for the current epoch, if that leader
 // reports the same.
-func (f *learner) confirm() {
-	if f.state < sentEpoch {
+func (ln *learner) confirm() {
+	if ln.state < sentEpoch {
 		return
 	}
-	for _, s := range f.reports {
-		if s.peerEpoch != f.epoch || f.reports[s.leader] != s ||
-			!f.p.committedConfig.Quorum(func(id int64) bool { return f.reports[id] == s }) {
+	for _, s := range ln.reports {
+		if s.peerEpoch != ln.epoch || ln.reports[s.leader] != s ||
+			!ln.p.committedConfig.Quorum(func(id int64) bool { return ln.reports[id] == s }) {
 			continue
 		}
-		f.confirmed = true
-		if s.leader != f.leader {
-			f.leader = s.leader
-			if f.servesClients {
-				f.p.became()
+		ln.confirmed = true
+		if s.leader != ln.leader {
+			ln.leader = s.leader
+			if ln.servesClients {
+				ln.p.became()
 			}
 		}
 		return
@@ -79,13 +79,13 @@ func (f *learner) confirm() {
 }
 
 // ask periodically asks all voters for their leader, until that is confirmed.
-func (f *learner) ask() {
-	if f.state != serving || !f.doubts() || f.p.now < f.askAt {
+func (ln *learner) ask() {
+	if ln.state != serving || !ln.doubts() || ln.p.now < ln.askAt {
 		return
 	}
-	f.askAt = f.p.now + askEvery
-	for _, id := range f.p.committedConfig.Voters() {
-		f.p.out.Votes = append(f.p.out.Votes, Vote{To: id, Note: proto.Notification{State: proto.Looking, Leader: math.MinInt64, Zxid: math.MinInt64,
-			ElectionEpoch: f.p.election.round, PeerEpoch: math.MinInt64, Version: 2, Config: f.p.committedConfig.String()}})
+	ln.askAt = ln.p.now + askEvery
+	for _, id := range ln.p.committedConfig.Voters() {
+		ln.p.out.Votes = append(ln.p.out.Votes, Vote{To: id, Note: proto.Notification{State: proto.Looking, Leader: math.MinInt64, Zxid: math.MinInt64,
+			ElectionEpoch: ln.p.election.round, PeerEpoch: math.MinInt64, Version: 2, Config: ln.p.committedConfig.String()}})
 	}
 }

@@ -10,7 +10,7 @@ package zab
 
 // roll ends the epoch as soon as no proposal is in flight.
 func (l *leader) roll() {
-	l.leaving, l.rolling = true, true
+	l.transferring, l.epochExhausted = true, true
 	l.tryLeave()
 }
 
@@ -19,9 +19,9 @@ func (l *leader) roll() {
 func (l *leader) rollEarly() {
 	const parts = 64
 	left := l.p.opt.CounterMax - l.proposed.Counter()
-	if l.serving() && !l.leaving && !l.commitsStopped && left < l.p.opt.CounterMax/parts &&
-		l.proposed == l.lastRound && l.p.lastCommitted == l.p.last {
+	if l.serving() && !l.transferring && !l.commitsStopped && left < l.p.opt.CounterMax/parts &&
+		l.proposed == l.proposedAtLastCheck && l.p.lastCommitted == l.p.last {
 		l.roll()
 	}
-	l.lastRound = l.proposed
+	l.proposedAtLastCheck = l.proposed
 }

@@ -77,7 +77,7 @@ func (r *roster) forgetLink(ev LinkDown) {
 		return
 	}
 	if f.stage >= ackedEpoch {
-		r.p.line(false, "a learner has left", "sid", f.sid, "because", ev.Err)
+		r.p.logLine(false, "a learner has left", "sid", f.sid, "because", ev.Err)
 	}
 	r.forget(f)
 }
@@ -97,7 +97,7 @@ func (r *roster) forget(f *learnerLink) {
 
 // drop disconnects a learner.
 func (r *roster) drop(f *learnerLink, why string) {
-	r.p.line(true, "a learner is disconnected", "sid", f.sid, "because", why)
+	r.p.logLine(true, "a learner is disconnected", "sid", f.sid, "because", why)
 	r.p.close(f.link, why)
 	r.forget(f)
 }
@@ -216,7 +216,7 @@ func (r *roster) sendUpToDate(f *learnerLink) {
 	f.awaitedSince, f.deadline = r.p.now, r.p.now+r.p.opt.sync()
 	r.p.remote(f.sid).failedSync = failedSync{}
 	r.p.send(f.link, r.p.upToDatePacket())
-	r.p.line(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
+	r.p.logLine(false, "a learner is up to date", "sid", f.sid, "observer", f.observer)
 }
 
 // dropOverdue disconnects the learners that have timed out, unless this server is too busy to read their packets.

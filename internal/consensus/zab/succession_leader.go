@@ -38,7 +38,7 @@ func (l *leader) beginHistory() {
 	own := check.Card()
 	switch {
 	case own.Recovering():
-		p.line(true, "recovering: starting a new lineage (cluster ID) from the survivors' newest data", "zxid", p.last)
+		p.logLine(true, "recovering: starting a new lineage (cluster ID) from the survivors' newest data", "zxid", p.last)
 		l.naming.Begin(own.Successor(lineage.Recovered, own.Recovery(), l.newEpoch))
 	case (own.Settled || own.Origin.Unserved) && l.edit.support != fixedlist.Majority:
 		l.naming.Begin(l.minority(own))
@@ -54,17 +54,17 @@ func (l *leader) minority(own lineage.Card) lineage.Lineage {
 	next := own.Successor(lineage.Minority, members, l.newEpoch)
 	if l.edit.support == fixedlist.Overlap {
 		next.Origin.Covers = p.currentEpoch
-		p.line(false, "the configured voters are not a majority of the previous voters, "+
+		p.logLine(false, "the configured voters are not a majority of the previous voters, "+
 			"but have all committed writes. Continuing under a new lineage (cluster ID)", "voters", voters)
 		return next
 	}
 	if p.list.view().LacksRecord() {
-		p.line(true, "this server has no lineage file, so it cannot tell whether its server list was edited, "+
+		p.logLine(true, "this server has no lineage file, so it cannot tell whether its server list was edited, "+
 			"and continues under a new lineage (cluster ID). To move a server, copy its whole directory, "+
 			"including hidden files", "voters", voters)
 		return next
 	}
-	p.line(true, "split brain risk: the configured voters are starting a new lineage (cluster ID) without a majority "+
+	p.logLine(true, "split brain risk: the configured voters are starting a new lineage (cluster ID) without a majority "+
 		"of the previous voters, which may return as a second ensemble. If the missing voters are permanently lost, "+
 		`stop the running servers and see "paddock server recover --help"`, "voters", voters)
 	return next

@@ -104,10 +104,10 @@ func (b recoveryBench) state() string {
 		return fmt.Sprint(recovery, ", leads epoch ", b.p.lead.newEpoch)
 	case b.p.learn != nil:
 		return fmt.Sprint(recovery, ", follows ", b.p.learn.leader)
-	case b.p.election.own.zxid == untrusted:
+	case b.p.election.initialVote.zxid == untrusted:
 		return recovery + ", abstains"
-	case b.p.election.own.leader == noCandidate:
-		return fmt.Sprint(recovery, ", votes only for ", b.p.election.own.zxid)
+	case b.p.election.initialVote.leader == noCandidate:
+		return fmt.Sprint(recovery, ", votes only for ", b.p.election.initialVote.zxid)
 	}
 	return recovery + ", is a candidate"
 }

@@ -36,7 +36,7 @@ func (s *succession) cancelIfGoneIsListed() {
 	}
 	if check.CancelRecovery(p.committedConfig.Voters()) {
 		p.descent.saveFile()
-		p.line(true, "recovery canceled: the server list again contains voters that were declared gone")
+		p.logLine(true, "recovery canceled: the server list again contains voters that were declared gone")
 	}
 }
 
@@ -56,7 +56,7 @@ func (s *succession) recordMembers() {
 // greetObservers sends the first vote to the observers too. They may be the survivors of a recovery.
 func (s *succession) greetObservers() {
 	p := s.p
-	if s.greeted || p.settling {
+	if s.greeted || p.awaitingDisk {
 		return
 	}
 	s.greeted = true
@@ -131,14 +131,14 @@ func (s *succession) contactFormerMembers() (wake time.Duration) {
 		return s.contactAt
 	}
 	s.contactAt = p.now + s.period()
-	if p.settling {
+	if p.awaitingDisk {
 		return s.contactAt
 	}
 	ids := slices.Sorted(maps.Keys(unfenced))
 	if s.contactingFor() >= fencingLimit && !s.recovering() {
 		p.descent.check.StopFencing()
 		p.descent.saveFile()
-		p.line(true, "no longer trying to fence the servers that a recovery removed: "+
+		p.logLine(true, "no longer trying to fence the servers that a recovery removed: "+
 			"they never responded. If they are still running, stop them", "sids", ids)
 		return never
 	}

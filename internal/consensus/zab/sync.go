@@ -141,5 +141,5 @@ func (r *roster) execute(f *learnerLink, h History, plan SyncPlan, log *Probed) 
 	if open { // the ACK of NEWLEADER covers only the committed transactions
 		r.expectAck(f, sent)
 	}
-	p.line(false, "bringing a learner up to date", "sid", f.sid, "by", plan.String(), "its zxid", f.last)
+	p.logLine(false, "bringing a learner up to date", "sid", f.sid, "by", plan.String(), "its zxid", f.last)
 }

@@ -49,7 +49,7 @@ func (c *conn) ReadAhead() (b pipeline.Backlog) {
 // roomAhead counts what is read ahead, and returns how many more bytes may be. With TLS, one byte can complete a
 // whole record.
 func (c *conn) roomAhead() int {
-	room := c.client.KeepsAhead(c.in.aheadBytes)
+	room := c.client.SetReadAhead(c.in.aheadBytes)
 	if c.secured != nil && room < c.secured.records.longest {
 		return 0
 	}
@@ -73,7 +73,7 @@ func (c *conn) takeAhead() []byte {
 		in.ahead = nil
 	}
 	in.aheadBytes -= len(piece)
-	c.client.KeepsAhead(in.aheadBytes)
+	c.client.SetReadAhead(in.aheadBytes)
 	return piece
 }
 

@@ -58,7 +58,7 @@ func (c *conn) countPartial() {
 	if c.in.granted > 0 {
 		n = 0
 	}
-	c.client.KeepsPartial(n)
+	c.client.SetPartialBytes(n)
 }
 
 // countBlocked counts a write of b that may wait for the peer.

@@ -159,7 +159,7 @@ func TestConnectionLeavesTheRoundsAndReturns(t *testing.T) {
 	c := dial(t, s.Addr(), lasting)
 	other := s.Local().Pipe().NewClient(nil, "", "")
 	for _, held := range []int{0, 1 << 30, 0} {
-		other.KeepsPartial(held)
+		other.SetPartialBytes(held)
 		servertest.Await(t, fmt.Sprintf("the right reader while requests hold %d bytes", held), func() bool {
 			call(t, c, proto.OpPing, nil)
 			return running("readInRounds") == (held == 0)

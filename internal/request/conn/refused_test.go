@@ -72,7 +72,7 @@ func TestRefusedHandshake(t *testing.T) {
 		}
 	}
 	for end := time.Now().Add(testutil.Patience); srv.Open() > 0; time.Sleep(5 * time.Millisecond) {
-		p.Leases().Set(pipeline.LeaderContact{Away: true})
+		p.Leases().Set(pipeline.LeaderContact{ClientsShouldMove: true})
 		p.Isolated()
 		if time.Now().After(end) {
 			t.Fatalf("%d of %d connections stay", srv.Open(), clients)

@@ -45,12 +45,12 @@ type activeLimits struct {
 
 // clientAdmission is the admission state of one client. Any goroutine may use it.
 type clientAdmission struct {
-	rules     limiter.Conn
-	input     clientInput
-	heard     atomic.Int64 // touchIfHeard has renewed the session for all input up to this time
-	admitted  atomic.Bool  // at least one request has passed the rate limits
-	blocked   atomic.Bool  // its reader is waiting for writes to commit
-	overtaken atomic.Bool  // another transaction was applied between two of its writes; see letOthersPass
+	rules       limiter.Conn
+	input       clientInput
+	renewedUpTo atomic.Int64 // touchIfHeard has renewed the session for all input up to this time
+	admitted    atomic.Bool  // at least one request has passed the rate limits
+	blocked     atomic.Bool  // its reader is waiting for writes to commit
+	overtaken   atomic.Bool  // another transaction was applied between two of its writes; see letOthersPass
 }
 
 func (a *admission) init(opt *Options) {

@@ -30,7 +30,7 @@ type inputBudget struct {
 	long  limiter.Budget // other frames, except that each rate limit has its own budget
 	ahead atomic.Int64   // bytes that throttled connections have read ahead
 
-	batches limiter.Budget // Keeper's multiReads above Options.MaxRequest; sized by batchShares
+	keeperReads limiter.Budget // Keeper's multiReads above Options.MaxRequest; sized by keeperReadShares
 }
 
 const (
@@ -54,7 +54,7 @@ type clientInput struct {
 	dueBy atomic.Int64                  // deadline for more of the frame; see SetAwaitingFrame
 	ahead atomic.Int64                  // its part of inputBudget.ahead
 
-	partial atomic.Int64 // see KeepsPartial
+	partial atomic.Int64 // see SetPartialBytes
 }
 
 // sizeInput makes the request budget as large as the guaranteed part of the response budget.
@@ -63,7 +63,7 @@ func (s *shared) sizeInput() { s.admission.input.share.Store(s.budget.MinCapacit
 // InputBytes returns the memory that requests use, excluding the budgets of rate limits. It is 0 on an idle server.
 func (p *Pipeline) InputBytes() int64 {
 	in := &p.admission.input
-	return in.common.Load() + in.ahead.Load() + in.short.Used() + in.long.Used() + in.batches.Used()
+	return in.common.Load() + in.ahead.Load() + in.short.Used() + in.long.Used() + in.keeperReads.Used()
 }
 
 // InputIsTight reports whether the common share is full.
@@ -72,8 +72,8 @@ func (c *Client) InputIsTight() bool {
 	return input.common.Load() > input.share.Load()
 }
 
-// KeepsPartial records that the connection buffers n bytes of a frame that has no claim. The client's reader calls it.
-func (c *Client) KeepsPartial(n int) {
+// SetPartialBytes records that the connection buffers n bytes of a frame that has no claim. The client's reader calls it.
+func (c *Client) SetPartialBytes(n int) {
 	partial := &c.admission.input.partial
 	bytes := int64(n - n%FreeInput) // round down, so that short requests do not touch the shared counter
 	if bytes != partial.Load() {
@@ -94,19 +94,19 @@ func (r *queuedRequest) commonCost() int64 {
 func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	srv, input := c.srv, &c.srv.admission.input
 	if n > srv.opt.MaxRequest {
-		if !c.reader.keeperForm || n > srv.opt.MaxBatch {
+		if !c.reader.isClickHouse || n > srv.opt.MaxBatch {
 			c.RecordRefusal(usage.Oversized, fmt.Sprintf("%d bytes, limit %d", n, srv.opt.MaxRequest))
 			return nil
 		}
-		return input.batches.Claim(int64(n), batchShares*int64(srv.opt.MaxBatch))
+		return input.keeperReads.Claim(int64(n), keeperReadShares*int64(srv.opt.MaxBatch))
 	}
 	op := opOf(start)
 	req := request{op: op, operation: lookupKeeper(op), body: start[headerLen:]}
 	cost, share := frameCost*int64(n), input.share.Load()
-	ofRule, parts := req.newTicket(c.admission.rules.Match(), srv.opt.MaxRecord).Budget()
+	ruleBudget, ruleCount := req.newTicket(c.admission.rules.Match(), srv.opt.MaxRecord).Budget()
 	switch {
-	case ofRule != nil:
-		return ofRule.Claim(cost, share/int64(parts))
+	case ruleBudget != nil:
+		return ruleBudget.Claim(cost, share/int64(ruleCount))
 	case n <= shortFrame || req.onlyDeletes(srv.opt.MaxRecord):
 		return input.short.Claim(cost, share)
 	}
@@ -162,15 +162,15 @@ func (in *clientInput) releaseFrame() {
 	}
 }
 
-// KeepsAhead records that the connection has read ahead n bytes, and returns how many more it may read. The client's
+// SetReadAhead records that the connection has read ahead n bytes, and returns how many more it may read. The client's
 // reader calls it.
-func (c *Client) KeepsAhead(n int) (room int) {
+func (c *Client) SetReadAhead(n int) (room int) {
 	input := &c.srv.admission.input
 	mine := int64(n)
 	all := input.ahead.Add(mine - c.admission.input.ahead.Swap(mine))
 	share := input.share.Load()
-	ofShare := min(share-all, share/2-mine, maxReadAhead-mine)
-	return int(max(ofShare, FreeInput-mine, 0))
+	allowed := min(share-all, share/2-mine, maxReadAhead-mine)
+	return int(max(allowed, FreeInput-mine, 0))
 }
 
 // disconnectStalledSenders disconnects the clients that hold memory for which w waits, but do not send their frames.

@@ -19,9 +19,9 @@ import (
 // RuleUsage returns the counters of the current rules.
 func (s *shared) RuleUsage() []usage.RuleCounts { return s.admission.rules.Usage() }
 
-// Unmatched reports whether a rule is probably mistyped: it names a znode that does not exist, or an identity that no
+// LooksMistyped reports whether a rule is probably mistyped: it names a znode that does not exist, or an identity that no
 // connection to this server has. A rule that allows no connections is expected to match none.
-func (s *shared) Unmatched(rule limit.Rule) bool {
+func (s *shared) LooksMistyped(rule limit.Rule) bool {
 	if rule.Who.Scheme != limit.Path {
 		identified := func(c *Client) bool { return rule.Identifies(c.IDs()) }
 		return rule.Connections != 0 && !slices.ContainsFunc(s.clients.all(), identified)
@@ -40,11 +40,11 @@ func (p *Pipeline) checkConnectionRules(c *Client) (why string) {
 	if p.opt.ACL.HasSuperLogin() { // the client may still authenticate as the super user, who is exempt
 		ids = nil
 	}
-	var earlier limiter.Refusal
+	var earlierRefusal limiter.Refusal
 	if s := p.sessions.Get(c.connectRequest.SessionID); s != nil {
-		earlier, _ = s.Refused.Load().(limiter.Refusal)
+		earlierRefusal, _ = s.Refused.Load().(limiter.Refusal)
 	}
-	refusal := p.admission.rules.Screen(c.connectRequest.SessionID, ids, earlier)
+	refusal := p.admission.rules.Screen(c.connectRequest.SessionID, ids, earlierRefusal)
 	if !refusal.Refuses() {
 		return ""
 	}
@@ -73,8 +73,8 @@ func (p *Pipeline) endUnusedSession(c *Client) {
 	m := c.admission.rules.Match()
 	refused := m != nil && m.Refusal.Refuses()
 	unused := c.connectRequest.SessionID == 0 && !c.admission.admitted.Load() && c.session.Owner() == c
-	crowded := p.memory.Policy().Crowded(p.memory.Use())
-	if !refused || !unused || !crowded || p.loading.Load() {
+	memoryIsTight := p.memory.Policy().Crowded(p.memory.Use())
+	if !refused || !unused || !memoryIsTight || p.loading.Load() {
 		return
 	}
 	v := p.tree.View(c.number)

@@ -154,12 +154,12 @@ func deliveries(row *operation, need requirement) []delivery {
 	if row.kind != kindUnknown {
 		forms = append(forms, delivery{name: "alone"})
 	}
-	if row.part != nil {
+	if row.readStep != nil {
 		forms = append(forms, delivery{name: "in multiRead", inside: proto.OpMultiRead})
 	} else if row.step != nil {
 		forms = append(forms, delivery{name: "in multi", inside: proto.OpMulti})
 	}
-	if row.member != nil {
+	if row.keeperRead != nil {
 		keeper := aclSetup{keeperForm: true}
 		forms = append(forms, delivery{name: "in Keeper's multiRead", inside: proto.OpMultiRead, aclSetup: keeper})
 	}

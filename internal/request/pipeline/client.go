@@ -72,12 +72,12 @@ type Client struct {
 
 // readerState is the part of a Client that its reader owns.
 type readerState struct {
-	gone        bool // no more frames are served
-	wroteLarge  bool // its last write was larger than WritingMax
-	sentRequest bool // it has sent a request other than a ping
-	keeperForm  bool // it is ClickHouse: its multiReads use Keeper's encoding
-	keepalive   keepaliveState
-	login       login
+	gone         bool // no more frames are served
+	wroteLarge   bool // its last write was larger than WritingMax
+	sentRequest  bool // it has sent a request other than a ping
+	isClickHouse bool // it is ClickHouse: its multiReads use Keeper's encoding
+	keepalive    keepaliveState
+	login        login
 }
 
 // applierState is the part of a Client that the applier owns.

@@ -24,24 +24,24 @@ type DigestChecker struct {
 	logger     *slog.Logger
 	mismatches *atomic.Int64
 
-	guard, leads atomic.Bool            // see Guard; whether this server leads
-	mismatch     atomic.Bool            // the last comparison failed, even if that was tolerated
-	expected     atomic.Pointer[Digest] // see Expect
+	refuseOnMismatch, leads atomic.Bool            // see Guard; whether this server leads
+	mismatch                atomic.Bool            // the last comparison failed, even if that was tolerated
+	expected                atomic.Pointer[Digest] // see Expect
 
 	// The applier owns these.
-	last           Digest     // the tree's current zxid and digest
+	tree           Digest     // the tree's current zxid and digest
 	unchangedSince proto.Zxid // last transaction that was not an error transaction
 	comparedAt     proto.Zxid // zxid of the last comparison
 	checkedAtStart bool       // beginRole could compare the tree, or this server leads
-	tolerated      int        // mismatches still to be ignored because the snapshot was fuzzy
+	alertsToSkip   int        // mismatches still to be ignored because the snapshot was fuzzy
 	logged         bool       // the current mismatch has been logged
 
-	mu                sync.Mutex
-	published         Digest     // copy of last
-	exact             bool       // the tree contains no part of a later transaction
-	recorded          []Digest   // see Recorded
-	publishedAt       proto.Zxid // copy of comparedAt
-	publishedMismatch bool       // copy of mismatch, as of publishedAt
+	mu                  sync.Mutex
+	publishedTree       Digest     // copy of last
+	publishedIsExact    bool       // the tree contains no part of a later transaction
+	history             []Digest   // see Recorded
+	publishedComparedAt proto.Zxid // copy of comparedAt
+	publishedMismatch   bool       // copy of mismatch, as of publishedComparedAt
 }
 
 // Digest is the tree's digest after a transaction.
@@ -66,7 +66,7 @@ const (
 	// Apache ZooKeeper records digests at the same zxids, so an operator can compare all members.
 	digestEvery, digestsKept = 128, 1024
 
-	toleratedWhenFuzzy = 1 << 17 // transactions
+	alertsSkippedWhenFuzzy = 1 << 17 // transactions
 
 	// digestPrefix marks the digest in the data of an UPTODATE packet (docs/protocol/quorum.md#packet-types).
 	digestPrefix = "digest"
@@ -80,15 +80,15 @@ func (dc *DigestChecker) init(opt *Options, mismatches *atomic.Int64) {
 	dc.mismatches = mismatches
 }
 
-// Guard sets whether a mismatch makes the server refuse clients.
-func (dc *DigestChecker) Guard(on bool) { dc.guard.Store(on) }
+// SetRefuseOnMismatch sets whether a mismatch makes the server refuse clients.
+func (dc *DigestChecker) SetRefuseOnMismatch(on bool) { dc.refuseOnMismatch.Store(on) }
 
-// Distrust assumes a mismatch until a comparison succeeds. Call it before Pipeline.StartEnsemble.
-func (dc *DigestChecker) Distrust() { dc.mismatch.Store(true) }
+// AssumeMismatch assumes a mismatch until a comparison succeeds. Call it before Pipeline.StartEnsemble.
+func (dc *DigestChecker) AssumeMismatch() { dc.mismatch.Store(true) }
 
 // RefusesClients reports whether the server refuses clients because of a mismatch. A leader never does.
 func (dc *DigestChecker) RefusesClients() bool {
-	return dc.mismatch.Load() && dc.guard.Load() && !dc.leads.Load()
+	return dc.mismatch.Load() && dc.refuseOnMismatch.Load() && !dc.leads.Load()
 }
 
 // EncodedDigest returns the tree's zxid and digest for a leader to send in UPTODATE. It returns nil if digests are off
@@ -96,11 +96,11 @@ func (dc *DigestChecker) RefusesClients() bool {
 func (dc *DigestChecker) EncodedDigest() []byte {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	if !dc.enabled || !dc.exact {
+	if !dc.enabled || !dc.publishedIsExact {
 		return nil
 	}
-	encoded := binary.BigEndian.AppendUint64([]byte(digestPrefix), uint64(dc.published.Zxid))
-	return binary.BigEndian.AppendUint64(encoded, dc.published.Tree)
+	encoded := binary.BigEndian.AppendUint64([]byte(digestPrefix), uint64(dc.publishedTree.Zxid))
+	return binary.BigEndian.AppendUint64(encoded, dc.publishedTree.Tree)
 }
 
 // Expect stores the leader's EncodedDigest from UPTODATE, for beginRole to compare. If the tree changes before then,
@@ -117,39 +117,39 @@ func (dc *DigestChecker) Expect(encoded []byte) {
 func (dc *DigestChecker) Recorded() []Digest {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	return slices.Clone(dc.recorded)
+	return slices.Clone(dc.history)
 }
 
 // Last returns the zxid and the result of the last comparison. The zxid is 0 if there was none.
 func (dc *DigestChecker) Last() (at proto.Zxid, differs bool) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	return dc.publishedAt, dc.publishedMismatch
+	return dc.publishedComparedAt, dc.publishedMismatch
 }
 
 // reset starts over with a newly loaded tree, which may contain parts of transactions up to fuzzyUpTo.
 func (dc *DigestChecker) reset(tree Digest, fuzzyUpTo proto.Zxid, fuzzy bool) {
-	dc.last = tree
+	dc.tree = tree
 	dc.unchangedSince = tree.Zxid
 	dc.comparedAt = 0
 	dc.logged = false
-	dc.tolerated = 0
+	dc.alertsToSkip = 0
 	if fuzzy || fuzzyUpTo > tree.Zxid {
-		dc.tolerated = toleratedWhenFuzzy
+		dc.alertsToSkip = alertsSkippedWhenFuzzy
 	}
 	dc.publish(fuzzyUpTo)
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	dc.recorded = nil
+	dc.history = nil
 }
 
 // publish copies the applier's state for other goroutines. fuzzyUpTo is as for reset.
 func (dc *DigestChecker) publish(fuzzyUpTo proto.Zxid) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	dc.published = dc.last
-	dc.exact = fuzzyUpTo <= dc.last.Zxid
-	dc.publishedAt = dc.comparedAt
+	dc.publishedTree = dc.tree
+	dc.publishedIsExact = fuzzyUpTo <= dc.tree.Zxid
+	dc.publishedComparedAt = dc.comparedAt
 	dc.publishedMismatch = dc.mismatch.Load()
 }
 
@@ -157,18 +157,18 @@ func (dc *DigestChecker) publish(fuzzyUpTo proto.Zxid) {
 func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	hasDigest := t.Digest.Version == proto.DigestVersion
 	if hasDigest {
-		dc.report(got, t)
+		dc.alertOnMismatch(got, t)
 	}
-	if t.Zxid%digestEvery == 0 && dc.enabled && dc.tolerated == 0 {
+	if t.Zxid%digestEvery == 0 && dc.enabled && dc.alertsToSkip == 0 {
 		dc.record(Digest{t.Zxid, got})
 	}
-	dc.last.Zxid = t.Zxid
+	dc.tree.Zxid = t.Zxid
 	if t.Type == proto.OpError {
 		// Keep the previous digest. An error transaction carries none, so followers compare nothing here. If a leader's
 		// tree were corrupted now and it published the new digest, they would appear to have confirmed it.
 		return
 	}
-	dc.last.Tree = got
+	dc.tree.Tree = got
 	dc.unchangedSince = t.Zxid
 	if !hasDigest {
 		return
@@ -179,14 +179,14 @@ func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	}
 }
 
-// report counts a mismatch, and logs the first one since the digests last agreed.
-func (dc *DigestChecker) report(got uint64, t *proto.Txn) {
+// alertOnMismatch counts a mismatch, and logs the first one since the digests last agreed.
+func (dc *DigestChecker) alertOnMismatch(got uint64, t *proto.Txn) {
 	switch {
 	case got == t.Digest.Tree:
-		dc.tolerated = 0
+		dc.alertsToSkip = 0
 		dc.logged = false
-	case dc.tolerated > 0:
-		dc.tolerated--
+	case dc.alertsToSkip > 0:
+		dc.alertsToSkip--
 	default:
 		dc.mismatches.Add(1)
 		if !dc.logged {
@@ -204,9 +204,9 @@ func (dc *DigestChecker) logDifference(z proto.Zxid, got, want uint64) {
 func (dc *DigestChecker) record(d Digest) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	dc.recorded = append(dc.recorded, d)
-	if len(dc.recorded) > digestsKept {
-		dc.recorded = dc.recorded[1:]
+	dc.history = append(dc.history, d)
+	if len(dc.history) > digestsKept {
+		dc.history = dc.history[1:]
 	}
 }
 
@@ -218,17 +218,17 @@ func (dc *DigestChecker) beginRole(next role, fuzzyUpTo proto.Zxid) {
 	want := dc.expected.Load()
 	// The leader's zxid may lag behind by some error transactions, which change nothing. Accept that, or a corrupt tree
 	// would serve clients until the next write.
-	sameTree := want != nil && dc.unchangedSince <= want.Zxid && want.Zxid <= dc.last.Zxid && fuzzyUpTo <= want.Zxid
+	sameTree := want != nil && dc.unchangedSince <= want.Zxid && want.Zxid <= dc.tree.Zxid && fuzzyUpTo <= want.Zxid
 	dc.checkedAtStart = leads || (learns && sameTree)
 	if !dc.checkedAtStart {
 		return
 	}
-	dc.comparedAt = dc.last.Zxid
-	wrong := learns && want.Tree != dc.last.Tree
+	dc.comparedAt = dc.tree.Zxid
+	wrong := learns && want.Tree != dc.tree.Tree
 	dc.mismatch.Store(wrong)
 	if wrong {
 		dc.mismatches.Add(1)
-		dc.logDifference(want.Zxid, dc.last.Tree, want.Tree)
+		dc.logDifference(want.Zxid, dc.tree.Tree, want.Tree)
 	}
 }
 
@@ -236,7 +236,7 @@ func (dc *DigestChecker) beginRole(next role, fuzzyUpTo proto.Zxid) {
 func (dc *DigestChecker) result(epoch proto.Zxid) DigestResult {
 	// Report the tree's zxid, not comparedAt: only error transactions lie between them. With the earlier zxid, this
 	// server could never confirm the leader's digest to a learner that compared at the later one.
-	got := DigestResult{int64(epoch.Epoch()), dc.last.Zxid, dc.mismatch.Load()}
+	got := DigestResult{int64(epoch.Epoch()), dc.tree.Zxid, dc.mismatch.Load()}
 	if !dc.checkedAtStart && dc.comparedAt < epoch {
 		got.Zxid = -1
 	}

@@ -14,7 +14,7 @@ import (
 func newComparison(log *strings.Builder) *DigestChecker {
 	m := new(DigestChecker)
 	m.init(&Options{Digest: true, Logger: slog.New(slog.NewTextHandler(log, nil))}, new(atomic.Int64))
-	m.Guard(true)
+	m.SetRefuseOnMismatch(true)
 	return m
 }
 
@@ -32,7 +32,7 @@ func TestFailedRequestCarriesTheComparisonOn(t *testing.T) {
 	if got := m.result(0); got != (DigestResult{Zxid: 2}) {
 		t.Errorf("the comparison is %+v", got)
 	}
-	if got := m.published; got != (Digest{2, 7}) {
+	if got := m.publishedTree; got != (Digest{2, 7}) {
 		t.Errorf("the proof is %+v, which no follower has compared", got)
 	}
 }

@@ -93,10 +93,10 @@ func TestFuzzyTreeIsNotServedReadOnly(t *testing.T) {
 	s := e.servers[1]
 	serves := func() bool {
 		s.p.ReadOnly()
-		defer s.p.Pause()
+		defer s.p.Suspend()
 		return s.connect(proto.ConnectRequest{ReadOnly: true}).conn.Session() != nil
 	}
-	s.p.Pause()
+	s.p.Suspend()
 	e.must(s.p.Restore(e.save(snap), true))
 	if serves() {
 		t.Error("the fuzzy tree is served")

@@ -19,7 +19,7 @@ type txnApplier interface {
 	matches(s *prepare.Step, t *proto.Txn) bool
 	// execute applies t to the tree and appends the response body to out. asked is the write that produced t. prepared
 	// has the preparer's cached lookups: it is asked if this server prepared t, and otherwise empty.
-	execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
+	execute(w tree.Writer, t *proto.Txn, write, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
 }
 
 // execute applies t to the tree, and appends the body of the response to r to out. r may be nil.
@@ -46,7 +46,7 @@ func (f singleApplier) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare
 	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
 }
 
-var noRecord singleApplier = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
+var emptyBody singleApplier = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
 
 func appendPath(out []byte, _ tree.View, body jute.Record, _ tree.Ref) []byte {
 	return reply.AppendString(out, body.(*proto.CreateTxn).Path)
@@ -84,33 +84,33 @@ func (multiApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	if !ok || !s.Keeper || m.Failed() {
 		return ok && len(m.Ops) == len(s.Steps)
 	}
-	own, rest := m.Ops, m.Ops
-	for i := 0; i < len(s.Steps) && len(own) > 0; i++ {
-		own, rest = s.Steps[i].Effect(rest)
+	stepOps, rest := m.Ops, m.Ops
+	for i := 0; i < len(s.Steps) && len(stepOps) > 0; i++ {
+		stepOps, rest = s.Steps[i].Effect(rest)
 	}
-	return len(own) > 0 && len(rest) == 0
+	return len(stepOps) > 0 && len(rest) == 0
 }
 
-func (multiApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step,
+func (multiApplier) execute(w tree.Writer, t *proto.Txn, write, prepared *prepare.Step,
 	out []byte) ([]byte, proto.Code) {
 	body := t.Body.(*proto.MultiTxn)
 	if body.Failed() {
 		return appendFailedMulti(out, body)
 	}
 	rest, start := body.Ops, len(out)
-	for i := range asked.Steps {
+	for i := range write.Steps {
 		if i == prepare.WarmSteps { // grow once, assuming that the remaining results have a similar size
-			out = slices.Grow(out, (len(out)-start)/i*(len(asked.Steps)-i+1))
+			out = slices.Grow(out, (len(out)-start)/i*(len(write.Steps)-i+1))
 		}
 		var found tree.Found
 		if i < len(prepared.Steps) {
 			found = prepared.Steps[i].Found
 		}
-		if s := &asked.Steps[i]; s.Keeper {
-			var own []proto.SubTxn
-			own, rest = s.Effect(rest)
+		if s := &write.Steps[i]; s.Keeper {
+			var stepOps []proto.SubTxn
+			stepOps, rest = s.Effect(rest)
 			out = reply.AppendMultiHeader(out, proto.MultiHeader{Type: s.Op})
-			out = lookupKeeper(s.Op).apply.(keeperApplier).applyOps(w, t, own, s, found, out)
+			out = lookupKeeper(s.Op).apply.(keeperApplier).applyOps(w, t, stepOps, s, found, out)
 			continue
 		}
 		op := rest[0]

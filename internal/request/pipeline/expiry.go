@@ -11,11 +11,11 @@ import (
 
 // expiry is the periodic task that has the current role expire sessions. Its goroutine owns the fields.
 type expiry struct {
-	p      *Pipeline
-	period time.Duration
-	ran    time.Duration // when it last ran
-	paused time.Duration // LeaderContact.Paused at the last run
-	dueMs  int64         // no session expires before this time
+	p          *Pipeline
+	period     time.Duration
+	ran        time.Duration // when it last ran
+	totalPause time.Duration // LeaderContact.Paused at the last run
+	dueMs      int64         // no session expires before this time
 }
 
 func (p *Pipeline) startExpiry() (stop func()) {
@@ -33,24 +33,24 @@ func (e *expiry) run() {
 	// the other order, a server that has just become the leader could discard a pause that it must count.
 	contact := p.leases.last()
 	role, now := p.role(), p.now()
-	stopped, counted := e.ownPause(now), contact.Paused-e.paused
-	e.paused = contact.Paused
+	ownStall, leaderPause := e.ownStall(now), contact.TotalPause-e.totalPause
+	e.totalPause = contact.TotalPause
 
 	if _, leads := role.(*leader); !leads || !p.leases.enabled.Load() {
-		e.addPause(now, stopped, 2*p.opt.Tick)
+		e.addPause(now, ownStall, 2*p.opt.Tick)
 		e.expire(role, now)
 		return
 	}
 	// contact.Paused already includes stalls of this process. Expire as of Heard, not now, because the learners' later
 	// session reports may not have arrived.
-	e.addPause(now, counted, contact.Respite)
-	if contact.Leads != 0 && contact.Heard >= contact.NoExpiryBefore {
-		e.expire(role, contact.Heard-contact.Unsettled)
+	e.addPause(now, leaderPause, contact.GracePeriod)
+	if contact.LeadingEpoch != 0 && contact.LeaderValidAt >= contact.NoExpiryBefore {
+		e.expire(role, contact.LeaderValidAt-contact.UndecidedSpan)
 	}
 }
 
-// ownPause returns how long this process was stalled since the last run, or 0 if at most a tick has passed.
-func (e *expiry) ownPause(now time.Duration) time.Duration {
+// ownStall returns how long this process was stalled since the last run, or 0 if at most a tick has passed.
+func (e *expiry) ownStall(now time.Duration) time.Duration {
 	gap := now - e.ran
 	e.ran = now
 	late := gap - e.period

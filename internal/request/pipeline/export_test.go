@@ -51,7 +51,7 @@ func (p *Pipeline) Unanswered() int {
 	p.EachClient(func(c *Client) {
 		c.queue.mu.Lock()
 		defer c.queue.mu.Unlock()
-		n += int(c.queue.reads.Load())
+		n += int(c.queue.ready.Load())
 	})
 	return n
 }

@@ -25,9 +25,9 @@ import (
 //	checkSize          ClickHouse           that only a multiRead exceeds jute.maxbuffer
 //	authenticate       auth and sasl        the delay after failed logins, then the login; these end here
 //	checkIdentity      all                  that the client has a required identity
-//	passRules          limited clients      the connection and rate limits of the limit.NAME settings
+//	passRateLimits     limited clients      the connection and rate limits of the limit.NAME settings
 //	checkSession       all                  that the session and its lease are valid; it renews the session
-//	passLimits         all                  fewer requests in flight (Apache ZooKeeper's throttles)
+//	passLoadLimits     all                  fewer requests in flight (Apache ZooKeeper's throttles)
 //
 //	In dispatch, for a write or a sync:
 //	awaitTurnToWrite   a write              other clients' writes, if the client's last write was large
@@ -72,7 +72,7 @@ func (rd *Reader) ReserveFrame(c *Client, start []byte, n int, senderWaits func(
 		return true
 	}
 	rd.p.counts.MemoryWaits.Add(1)
-	return rd.throttle(c, w)
+	return rd.waitKeepingAlive(c, w)
 }
 
 // awaitReading waits until the client has read enough of its reply queue.
@@ -84,7 +84,7 @@ func (rd *Reader) admit(c *Client, req *request) bool {
 	if rd.p.opt.Keeper && !authenticates {
 		c.selectKeeperOp(req)
 	}
-	if c.reader.keeperForm && !rd.checkSize(c, req) {
+	if c.reader.isClickHouse && !rd.checkSize(c, req) {
 		return false
 	}
 	if authenticates {
@@ -95,10 +95,10 @@ func (rd *Reader) admit(c *Client, req *request) bool {
 		return false
 	}
 	match := c.admission.rules.Match()
-	if match != nil && !rd.passRules(c, req, match) {
+	if match != nil && !rd.passRateLimits(c, req, match) {
 		return false
 	}
-	return rd.checkSession(c, req) && rd.passLimits(c, req)
+	return rd.checkSession(c, req) && rd.passLoadLimits(c, req)
 }
 
 // authenticate serves an auth or a sasl packet.
@@ -138,8 +138,8 @@ func (rd *Reader) checkIdentity(c *Client, req *request) bool {
 	return false
 }
 
-// passRules applies the limit.NAME settings that match the client.
-func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
+// passRateLimits applies the limit.NAME settings that match the client.
+func (rd *Reader) passRateLimits(c *Client, req *request, m *limiter.Match) bool {
 	if req.op == proto.OpCloseSession || c.revoked.Load() {
 		return true
 	}
@@ -153,14 +153,14 @@ func (rd *Reader) passRules(c *Client, req *request, m *limiter.Match) bool {
 		rd.yield()
 	}
 	if req.operation == keeperMultiRead {
-		req.decodeMembers(rd.p.opt.MaxRecord) // the limits need its paths; dispatch reports any error
+		req.decodeKeeperRead(rd.p.opt.MaxRecord) // the limits need its paths; dispatch reports any error
 	}
 	req.ticket = req.newTicket(m, rd.p.opt.MaxRecord)
 	if req.ticket == nil {
 		return true
 	}
 	req.ticket.WaitedBehind(c.waitedBehind(req))
-	if !rd.throttle(c, req.ticket) {
+	if !rd.waitKeepingAlive(c, req.ticket) {
 		return false
 	}
 	if req.ticket.Waited() > 0 {
@@ -179,11 +179,11 @@ type waiter interface {
 	Cancel()
 }
 
-// throttle waits until w passes, and keeps the client's connection alive meanwhile (keepalive.go).
-func (rd *Reader) throttle(c *Client, w waiter) bool {
+// waitKeepingAlive waits until w passes, and keeps the client's connection alive meanwhile (keepalive.go).
+func (rd *Reader) waitKeepingAlive(c *Client, w waiter) bool {
 	p, ka := rd.p, &c.reader.keepalive
 	for {
-		if t, ok := w.(*limiter.Ticket); ok && ka.closing {
+		if t, ok := w.(*limiter.Ticket); ok && ka.closeQueued {
 			t.Close()
 		}
 		began := p.now()
@@ -230,8 +230,8 @@ func (rd *Reader) checkSession(c *Client, req *request) bool {
 	return true
 }
 
-// passLimits applies the Limits. It may set req.refusal.
-func (rd *Reader) passLimits(c *Client, req *request) bool {
+// passLoadLimits applies the Limits. It may set req.refusal.
+func (rd *Reader) passLoadLimits(c *Client, req *request) bool {
 	p := rd.p
 	l := &p.admission.limits.Load().Limits
 	if req.operation.slow(req.body) {
@@ -240,7 +240,7 @@ func (rd *Reader) passLimits(c *Client, req *request) bool {
 	if req.xid > 0 && c.queue.length.Load() > 0 && p.admission.outstanding.reached(l.OutstandingMax) {
 		rd.awaitFewer(c, l.OutstandingMax)
 	}
-	if l.ThrottleMax > 0 && !rd.passThrottle(c, req, l) {
+	if l.ThrottleMax > 0 && !rd.passThrottleMax(c, req, l) {
 		return false
 	}
 	if !p.admission.largeFits(l, req) {
@@ -256,8 +256,8 @@ func (rd *Reader) passLimits(c *Client, req *request) bool {
 	return true
 }
 
-// passThrottle applies ThrottleMax.
-func (rd *Reader) passThrottle(c *Client, req *request, l *Limits) bool {
+// passThrottleMax applies ThrottleMax.
+func (rd *Reader) passThrottleMax(c *Client, req *request, l *Limits) bool {
 	p := rd.p
 	rd.SubmitWrites() // so that the batched writes count as in flight
 	if !p.admission.outstanding.reached(l.ThrottleMax) {
@@ -331,7 +331,7 @@ func (rd *Reader) awaitQueueRoom(c *Client) {
 
 // awaitQueuedReads waits until at most limit reads are in the client's queue.
 func (rd *Reader) awaitQueuedReads(c *Client, limit int) {
-	rd.wait(c, func() { c.waitWhile(func() bool { return int(c.queue.reads.Load()) > limit }) })
+	rd.wait(c, func() { c.waitWhile(func() bool { return int(c.queue.ready.Load()) > limit }) })
 }
 
 // reserveResponse waits for the memory that a response needs.

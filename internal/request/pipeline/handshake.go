@@ -74,8 +74,8 @@ func (p *Pipeline) Detach(c *Client) {
 	c.out.Discard()
 	p.admission.rules.Leave(&c.admission.rules)
 	c.admission.input.releaseFrame()
-	c.KeepsAhead(0)
-	c.KeepsPartial(0)
+	c.SetReadAhead(0)
+	c.SetPartialBytes(0)
 	if c.Session() != nil {
 		p.endUnusedSession(c)
 		p.mu.Lock()
@@ -138,7 +138,7 @@ func (p *Pipeline) handshake(c *Client, resume func(*Client) bool) (ok bool, why
 	case p.closed.Load():
 		return false, ""
 	default: // the applier responds once the createSession is committed
-		r := newSession(p.newSessionID(), c.timeoutMs, p.now())
+		r := newCreateSession(p.newSessionID(), c.timeoutMs, p.now())
 		r.client = c
 		p.admission.count(r)
 		p.proposals.addCreateSession(r)
@@ -167,7 +167,7 @@ func (p *Pipeline) openLocal(c *Client) {
 //
 // The applier calls accept without p.mu, so it can race with Detach and endSession. Each side publishes its change and
 // then checks for the other's, which is why the last two checks come last.
-func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) {
+func (p *Pipeline) accept(c *Client, s *session.Session, txnHeader *reply.Header) {
 	if p.digests.RefusesClients() { // a mismatch may have appeared since canServe
 		c.refuse(whyDigestMismatch)
 		return
@@ -190,7 +190,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, created *reply.Header) 
 	p.sessions.SetHost(s, c.PeerIP)
 	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)
 	passwd := session.Password(s.ID())
-	c.sendConnectResponse(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, created)
+	c.sendConnectResponse(&proto.ConnectResponse{TimeOut: c.timeoutMs, SessionID: s.ID(), Passwd: passwd[:]}, txnHeader)
 	p.clients.add(c)
 	close(c.ready)
 	if c.detached.Load() { // Detach may have run before c.session was set
@@ -235,7 +235,7 @@ func (c *Client) refuse(why string) {
 // refuseNewSessions refuses the handshakes whose createSession request satisfies match. p.mu is held.
 func (p *Pipeline) refuseNewSessions(why string, match func(*queuedRequest) bool) {
 	isRefused := func(r *queuedRequest) bool { return r.client != nil && match(r) }
-	for _, r := range p.proposals.createSessions(true, isRefused) {
+	for _, r := range p.proposals.findPendingCreates(true, isRefused) {
 		r.client.refuse(why)
 		p.admission.uncount(r)
 	}

@@ -148,7 +148,7 @@ func (s *server) deliverFromLeader(n int) {
 
 // loseLeader pauses the server. Its messages in flight are lost.
 func (s *server) loseLeader() {
-	s.p.Pause()
+	s.p.Suspend()
 	s.dropMessages()
 }
 
@@ -169,8 +169,8 @@ func (s *server) join() {
 
 // hear changes the server's contact. From then on its clients have leases.
 func (s *server) hear(change func(k *pipeline.LeaderContact, now time.Duration)) {
-	if s.contact.Leads = 0; s.e.leader == s {
-		s.contact.Leads = int64(s.e.epoch.Epoch())
+	if s.contact.LeadingEpoch = 0; s.e.leader == s {
+		s.contact.LeadingEpoch = int64(s.e.epoch.Epoch())
 	}
 	change(&s.contact, s.p.Now())
 	s.p.Leases().Set(s.contact)

@@ -27,7 +27,7 @@ type Link interface {
 	// Silence returns the time since the last data or TCP acknowledgement arrived, or 0 if the system cannot tell. The
 	// first call also turns on TCP keepalive probes with the given period.
 	Silence(period time.Duration) time.Duration
-	// ReadAhead reads the input that has arrived, up to the amount that Client.KeepsAhead allows. Only the client's
+	// ReadAhead reads the input that has arrived, up to the amount that Client.SetReadAhead allows. Only the client's
 	// Reader calls it, from within Serve or ReserveFrame.
 	ReadAhead() Backlog
 }

@@ -17,22 +17,22 @@ import (
 
 // keepaliveState is the state of a client that is or was throttled. Its reader owns it.
 type keepaliveState struct {
-	backlogged bool // its requests may be old, so serving them does not renew the session
-	closing    bool // a closeSession is among the waiting requests
-	strict     bool // it rejects unsolicited ping responses; see notePing
+	backlogged  bool // its requests may be old, so serving them does not renew the session
+	closeQueued bool // a closeSession is among the waiting requests
+	strict      bool // it rejects unsolicited ping responses; see notePing
 
 	sincePoll  time.Duration // time spent throttled since the last poll
 	flowing    bool          // the last poll found input arriving quickly
 	pingsAhead int           // pings that already have a response, but that Serve has not reached
 
 	// See sendKeepalive.
-	quietFor time.Duration // how long the client may have been waiting for a frame
-	arrived  int64         // frames received from the client when quietFor began
-	sent     int64         // frames sent to the client as of the last poll
+	quietFor       time.Duration // how long the client may have been waiting for a frame
+	framesReceived int64         // frames received from the client when quietFor began
+	framesSent     int64         // frames sent to the client as of the last poll
 
-	// The first lastSeen frames of the connection had arrived by seenAt. See waitedBehind.
-	lastSeen int64
-	seenAt   time.Duration
+	// The first framesSeen frames of the connection had arrived by framesSeenAt. See waitedBehind.
+	framesSeen   int64
+	framesSeenAt time.Duration
 }
 
 // pollPeriod returns how often to poll a client's input while it waits for w. A poll takes several system calls, and
@@ -59,9 +59,9 @@ const silenceResolution = 10 * time.Millisecond
 func (c *Client) touchIfHeard() (justNow bool) {
 	before := c.srv.now()
 	silence := c.link.Silence(c.timeout() / 8)
-	if before-silence >= time.Duration(c.admission.heard.Load()) {
+	if before-silence >= time.Duration(c.admission.renewedUpTo.Load()) {
 		latest := c.srv.now() - silence + silenceResolution
-		c.admission.heard.Store(int64(latest))
+		c.admission.renewedUpTo.Store(int64(latest))
 		c.touch(latest)
 	}
 	return silence <= silenceResolution
@@ -84,10 +84,10 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 	for _, piece := range input.Pieces {
 		seen.count(piece)
 	}
-	ka.closing = seen.closes
+	ka.closeQueued = seen.closes
 	ka.flowing = input.Flowing
 	left := input.Ended || c.out.Closed() || !c.link.Alive()
-	if left && !ka.closing { // kazoo disconnects right after closeSession, which must still release its locks
+	if left && !ka.closeQueued { // kazoo disconnects right after closeSession, which must still release its locks
 		rd.disconnect(c, "")
 		return false
 	}
@@ -98,9 +98,9 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 		return false
 	}
 	served := c.stats.received.Load()
-	if served >= ka.lastSeen {
-		ka.lastSeen = served + seen.frames
-		ka.seenAt = now
+	if served >= ka.framesSeen {
+		ka.framesSeen = served + seen.frames
+		ka.framesSeenAt = now
 	}
 	c.respondToPingsAhead(seen.pings, now)
 	c.sendKeepalive(input.Whole, served+seen.frames)
@@ -137,14 +137,14 @@ var (
 // sendKeepalive keeps a client from timing out when there is no ping to respond to. That happens in two ways: the ping
 // is beyond what could be read ahead (whole is false), or the client is busy sending and so does not ping, yet expects
 // a frame now and then. arrived is the number of frames received so far.
-func (c *Client) sendKeepalive(whole bool, arrived int64) {
+func (c *Client) sendKeepalive(whole bool, framesReceived int64) {
 	ka := &c.reader.keepalive
-	gotFrame := c.out.Stats().Sent != ka.sent
+	gotFrame := c.out.Stats().Sent != ka.framesSent
 	ka.quietFor += ka.sincePoll
 	switch {
-	case whole && (gotFrame || arrived == ka.arrived):
+	case whole && (gotFrame || framesReceived == ka.framesReceived):
 		ka.quietFor = ka.sincePoll
-		ka.arrived = arrived
+		ka.framesReceived = framesReceived
 	case ka.quietFor >= c.timeout()/8: // kazoo's read timeout is a third of its session timeout, less 0.4 s
 		frame := unsolicitedPing
 		if ka.strict {
@@ -152,9 +152,9 @@ func (c *Client) sendKeepalive(whole bool, arrived int64) {
 		}
 		c.out.AddFrames(frame, nil)
 		ka.quietFor = 0
-		ka.arrived = arrived
+		ka.framesReceived = framesReceived
 	}
-	ka.sent = c.out.Stats().Sent
+	ka.framesSent = c.out.Stats().Sent
 }
 
 // notePing is called for each ping that Serve reaches, and reports whether a poll has already responded to it.
@@ -176,10 +176,10 @@ func (c *Client) notePing(received time.Duration) (answered bool) {
 // waitedBehind returns a lower bound on how long req has waited behind throttled requests.
 func (c *Client) waitedBehind(req *request) time.Duration {
 	ka := &c.reader.keepalive
-	if c.stats.received.Load() > ka.lastSeen {
+	if c.stats.received.Load() > ka.framesSeen {
 		return 0
 	}
-	return max(0, req.received-ka.seenAt)
+	return max(0, req.received-ka.framesSeenAt)
 }
 
 // A frameCounter counts the requests in a connection's unserved input.

@@ -62,8 +62,8 @@ func (p *Pipeline) OfferKeeper(on bool) {
 // OffersKeeper reports whether clients get Keeper's operations now.
 func (p *Pipeline) OffersKeeper() bool { return p.keeperOffered.Load() }
 
-// useKeeperOps reports whether the client may use Keeper's operations, and if so marks it for OfferKeeper.
-func (c *Client) useKeeperOps() bool {
+// tryUseKeeperOps reports whether the client may use Keeper's operations, and if so marks it for OfferKeeper.
+func (c *Client) tryUseKeeperOps() bool {
 	if !c.srv.keeperOffered.Load() {
 		return false
 	}
@@ -80,22 +80,22 @@ func (c *Client) selectKeeperOp(req *request) {
 		switch path := firstPath(req.body); string(path) {
 		case proto.FeaturesPath, proto.APIVersionPath, proto.MaxRequestSizePath:
 			req.operation = discovery
-			if !c.useKeeperOps() {
+			if !c.tryUseKeeperOps() {
 				req.refusal = proto.ErrNoNode // even if a client has created that znode
 			} else if first && string(path) != proto.MaxRequestSizePath {
-				c.reader.keeperForm = true
+				c.reader.isClickHouse = true
 			}
 		}
 	case proto.OpMultiRead:
-		if c.reader.keeperForm {
+		if c.reader.isClickHouse {
 			req.operation = keeperMultiRead
 		}
 	case proto.OpMulti:
-		if c.srv.keeperOffered.Load() { // batchWrite calls useKeeperOps if a step needs it
+		if c.srv.keeperOffered.Load() { // batchWrite calls tryUseKeeperOps if a step needs it
 			req.operation = keeperMulti
 		}
 	default:
-		if req.operation == unknown && lookupKeeper(req.op) != unknown && c.useKeeperOps() {
+		if req.operation == unknown && lookupKeeper(req.op) != unknown && c.tryUseKeeperOps() {
 			req.operation = lookupKeeper(req.op)
 		}
 	}
@@ -142,8 +142,8 @@ func unsupportedHandshake(frame []byte) (why string) {
 type keeperApplier bool
 
 const (
-	noReply   keeperApplier = false
-	pathReply keeperApplier = true
+	keeperEmpty keeperApplier = false
+	keeperPath  keeperApplier = true
 )
 
 func (keeperApplier) matches(s *prepare.Step, t *proto.Txn) bool {
@@ -151,13 +151,13 @@ func (keeperApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	if !ok {
 		return false
 	}
-	own, rest := s.Effect(m.Ops)
-	return len(own) > 0 && len(rest) == 0
+	stepOps, rest := s.Effect(m.Ops)
+	return len(stepOps) > 0 && len(rest) == 0
 }
 
-func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, asked, prepared *prepare.Step,
+func (e keeperApplier) execute(w tree.Writer, t *proto.Txn, write, prepared *prepare.Step,
 	out []byte) ([]byte, proto.Code) {
-	return e.applyOps(w, t, t.Body.(*proto.MultiTxn).Ops, asked, prepared.Found, out), proto.OK
+	return e.applyOps(w, t, t.Body.(*proto.MultiTxn).Ops, write, prepared.Found, out), proto.OK
 }
 
 // applyOps applies the operations that s was turned into, and appends the response body.
@@ -166,7 +166,7 @@ func (e keeperApplier) applyOps(w tree.Writer, t *proto.Txn, ops []proto.SubTxn,
 	for _, op := range ops {
 		w.ApplyFound(t, op, found) // found is empty if there are several operations
 	}
-	if e == pathReply {
+	if e == keeperPath {
 		out = reply.AppendString(out, s.Path)
 	}
 	return out

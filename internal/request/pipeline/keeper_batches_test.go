@@ -134,7 +134,7 @@ func TestBatchRetainsLittle(t *testing.T) {
 		for i := range 30 {
 			other.ask(proto.OpSetData, set("/", strings.Repeat("x", 10_000+1000*(i%2)), -1).rec)
 		}
-		time.Sleep(2 * batchPoll)
+		time.Sleep(2 * retainPoll)
 		if why := slow.why.Load(); why == nil || !strings.Contains(*why, "too slowly") || r.p.budget.Used() != 0 {
 			t.Errorf("it is not disconnected for that, or %d bytes stay counted", r.p.budget.Used())
 		}
@@ -214,7 +214,7 @@ func TestReserveFrame(t *testing.T) {
 		r, plain := batchRig(t)
 		var clients []*peer
 		var granted atomic.Int32
-		for range batchShares + 2 {
+		for range keeperReadShares + 2 {
 			w := r.connect()
 			w.discover()
 			clients = append(clients, w)
@@ -235,7 +235,7 @@ func TestReserveFrame(t *testing.T) {
 		for i, release := range []func(){func() {}, func() { clients[0].send(proto.OpPing, noFields) }, func() { r.p.Detach(clients[1].c) }} {
 			release()
 			synctest.Wait()
-			if n := int(granted.Load()); n != batchShares+i {
+			if n := int(granted.Load()); n != keeperReadShares+i {
 				t.Errorf("%d frames are granted after %d have ended", n, i)
 			}
 		}

@@ -37,9 +37,9 @@ type keeperRead struct {
 }
 
 const (
-	batchShares = 2                      // the large request frames of all clients may use this many times MaxBatch
-	batchGrace  = time.Second            // a read may retain any amount of overwritten data for this long
-	batchPoll   = 100 * time.Millisecond // how often that amount is checked while the client is not reading
+	keeperReadShares = 2                      // the large request frames of all clients may use this many times MaxBatch
+	retainGrace      = time.Second            // a read may retain any amount of overwritten data for this long
+	retainPoll       = 100 * time.Millisecond // how often that amount is checked while the client is not reading
 
 	oversizeLinesPerSecond = 1
 	oversizeKept           = 4 << 10 // bytes kept of a refused write, enough to log its path
@@ -75,13 +75,13 @@ func (o *operation) isKeeperRead() bool {
 	return o == keeperMultiRead || o.feature != 0 && o.kind == kindRead
 }
 
-// decodeMembers decodes the member reads into req.keeperRead. It is too slow to call while a view is open.
-func (req *request) decodeMembers(limit int) (code proto.Code) {
+// decodeKeeperRead decodes the member reads into req.keeperRead. It is too slow to call while a view is open.
+func (req *request) decodeKeeperRead(limit int) (code proto.Code) {
 	var b *query.Batch
 	if req.operation == keeperMultiRead {
-		b, code = query.DecodeMulti(req.body, limit, func(op proto.OpCode) *query.Member { return lookupKeeper(op).member })
+		b, code = query.DecodeMulti(req.body, limit, func(op proto.OpCode) *query.Member { return lookupKeeper(op).keeperRead })
 	} else {
-		b, code = req.operation.member.DecodeAlone(req.body, limit)
+		b, code = req.operation.keeperRead.DecodeAlone(req.body, limit)
 	}
 	if code == proto.OK {
 		req.keeperRead = &keeperRead{Batch: b}
@@ -90,64 +90,64 @@ func (req *request) decodeMembers(limit int) (code proto.Code) {
 }
 
 // begin takes a snapshot view of the tree and a slot in the reply queue.
-func (b *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
+func (kr *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
 	if c.srv.stopped.Load() { // the reader may have exited, so its frame may be invalid
 		c.abort("")
 		return
 	}
-	b.c, b.slot, b.header, b.latencies = c, c.out.Hold(), h, v.latencies(c.srv)
-	b.began, b.checked = v.opened, v.opened
-	b.Begin(&v.Read)
+	kr.c, kr.slot, kr.header, kr.latencies = c, c.out.Hold(), h, v.latencies(c.srv)
+	kr.began, kr.checked = v.opened, v.opened
+	kr.Begin(&v.Read)
 }
 
 // stream sends the response, after begin.
-func (b *keeperRead) stream(req *request) {
-	defer b.Close()
-	c, h := b.c, &b.header
-	size, code, ok := b.Measure(b)
-	h.Code, b.unsent = code, reply.HeaderLen+size
-	last := h.Start(b.newPart(), size)
+func (kr *keeperRead) stream(req *request) {
+	defer kr.Close()
+	c, h := kr.c, &kr.header
+	size, code, ok := kr.Measure(kr)
+	h.Code, kr.unsent = code, reply.HeaderLen+size
+	last := h.Start(kr.newPart(), size)
 	if ok && code == proto.OK {
-		last, ok = b.Append(last)
+		last, ok = kr.Append(last)
 	}
 	if !ok {
 		c.reader.gone = true
 		c.out.Discard()
-		c.link.Hangup(b.whyEnded())
+		c.link.Hangup(kr.whyEnded())
 		return
 	}
-	if len(last) != b.unsent {
+	if len(last) != kr.unsent {
 		panic("pipeline: the reply to a batch does not have the size that was measured")
 	}
 	h.Sent = c.srv.now()
-	b.latencies.Took(h.Sent - h.Received)
+	kr.latencies.Took(h.Sent - h.Received)
 	c.countResponse(nil, req, reply.HeaderLen+size)
 	c.countOp(req.op)
-	c.logSlowRead(req, responseInfo{code, reply.HeaderLen + size}, b.began, h.Sent)
-	c.out.FillLast(b.slot, last, h, reply.HeaderLen+size)
+	c.logSlowRead(req, responseInfo{code, reply.HeaderLen + size}, kr.began, h.Sent)
+	c.out.FillLast(kr.slot, last, h, reply.HeaderLen+size)
 }
 
 // newPart returns a buffer for the next part, with spare room for the member that overflows it.
-func (b *keeperRead) newPart() []byte {
-	return make([]byte, 0, min(b.unsent, reply.Small+reply.Small/8))
+func (kr *keeperRead) newPart() []byte {
+	return make([]byte, 0, min(kr.unsent, reply.Small+reply.Small/8))
 }
 
 // Missed implements query.Stream.
-func (b *keeperRead) Missed(e proto.EventType, path string) { b.c.sendMissed(nil, e, path) }
+func (kr *keeperRead) Missed(e proto.EventType, path string) { kr.c.sendMissed(nil, e, path) }
 
 // Pause implements query.Stream.
-func (b *keeperRead) Pause(part []byte) ([]byte, bool) {
-	c := b.c
+func (kr *keeperRead) Pause(part []byte) ([]byte, bool) {
+	c := kr.c
 	c.touch(c.srv.now()) // its pings are not read while it streams
 	if len(part) < reply.Small {
-		return part, b.wanted()
+		return part, kr.wanted()
 	}
-	b.unsent -= len(part)
-	c.out.AddPart(b.slot, part)
+	kr.unsent -= len(part)
+	c.out.AddPart(kr.slot, part)
 	c.link.Flush()
-	for b.wanted() {
-		if c.out.WaitPartRoom(batchPoll) {
-			return b.newPart(), true
+	for kr.wanted() {
+		if c.out.WaitPartRoom(retainPoll) {
+			return kr.newPart(), true
 		}
 	}
 	return nil, false
@@ -155,23 +155,23 @@ func (b *keeperRead) Pause(part []byte) ([]byte, bool) {
 
 // wanted reports whether the read may continue. While it runs, the tree keeps the old version of everything that is
 // overwritten, so a slow client could otherwise exhaust the memory.
-func (b *keeperRead) wanted() bool {
-	c, now := b.c, b.c.srv.now()
-	if now-b.checked > batchGrace {
-		b.checked = now
-		b.unwanted = b.unwanted || !c.link.Alive()
+func (kr *keeperRead) wanted() bool {
+	c, now := kr.c, kr.c.srv.now()
+	if now-kr.checked > retainGrace {
+		kr.checked = now
+		kr.unwanted = kr.unwanted || !c.link.Alive()
 	}
-	b.unwanted = b.unwanted || c.out.Closed() || c.revoked.Load() || c.srv.stopped.Load()
-	b.retainsTooMuch = b.retainsTooMuch || now-b.began > batchGrace && b.Retained() > int64(c.srv.opt.MaxBatch)
-	return !b.unwanted && !b.retainsTooMuch
+	kr.unwanted = kr.unwanted || c.out.Closed() || c.revoked.Load() || c.srv.stopped.Load()
+	kr.retainsTooMuch = kr.retainsTooMuch || now-kr.began > retainGrace && kr.Retained() > int64(c.srv.opt.MaxBatch)
+	return !kr.unwanted && !kr.retainsTooMuch
 }
 
 // whyEnded returns the reason to log for a read that ended early.
-func (b *keeperRead) whyEnded() string {
+func (kr *keeperRead) whyEnded() string {
 	switch {
-	case b.unwanted:
+	case kr.unwanted:
 		return ""
-	case b.retainsTooMuch:
+	case kr.retainsTooMuch:
 		return "read a large response too slowly, forcing the server to retain too much overwritten data"
 	}
 	return whyReplaced

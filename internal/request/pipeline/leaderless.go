@@ -69,10 +69,10 @@ func (*electing) end() {}
 // isolated also starts refusing handshakes once the election has taken longer than a client would wait.
 func (e *electing) isolated(contact LeaderContact) {
 	e.p.dropUnconfirmed()
-	if contact.Away {
+	if contact.ClientsShouldMove {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	if contact.Away || e.p.now() >= contact.Heard+clientReadTimeout(e.p.admission.limits.Load().minTimeout) {
+	if contact.ClientsShouldMove || e.p.now() >= contact.LeaderValidAt+clientReadTimeout(e.p.admission.limits.Load().minTimeout) {
 		e.overdue = true
 		e.refuseHandshakes(whyNoLeader)
 	}

@@ -20,15 +20,15 @@ type clientLease struct {
 	touched atomic.Bool  // the client was active since the last Leases.Touches
 
 	// Guarded by Leases.mu.
-	reported  time.Duration // send time of the last report of this session that the leader has confirmed
-	touchSent time.Duration // send time of the oldest unconfirmed report, or 0
-	timer     leaseTimer
+	ackedReportAt   time.Duration // send time of the last report of this session that the leader has confirmed
+	pendingReportAt time.Duration // send time of the oldest unconfirmed report, or 0
+	deadline        sessionDeadline
 }
 
 // restart sets the end of the lease, and ignores pauses before now. Leases.mu is held.
 func (l *clientLease) restart(end, now time.Duration) {
 	l.end.Store(int64(end))
-	l.timer = leaseTimer{end: end, countedTo: now}
+	l.deadline = sessionDeadline{at: end, countedTo: now}
 }
 
 // leaderLease marks the lease of a leader's client, whose end leaseEnd derives from the last contact with a quorum.
@@ -57,7 +57,7 @@ func (c *Client) leaseEnd(s *session.Session) time.Duration {
 	if end := c.lease.end.Load(); end != leaderLease {
 		return time.Duration(end)
 	}
-	return time.Duration(c.srv.leases.quorumHeard.Load()) + leaseDuration(c.leastTimeout(s))
+	return time.Duration(c.srv.leases.leaderValidAt.Load()) + leaseDuration(c.leastTimeout(s))
 }
 
 // leaseExpired reports whether a leader may have expired session s by now.
@@ -72,35 +72,35 @@ func (p *Pipeline) beginLease(c *Client) {
 	p.leases.begin(c, p.sessions.Get(c.connectRequest.SessionID))
 }
 
-// leaseTimer is a learner's lower bound on the leader's deadline for a session, which lets it keep a client while the
+// sessionDeadline is a learner's lower bound on the leader's deadline for a session, which lets it keep a client while the
 // leader is paused. The leader extends the deadline by every pause, but adds the grace period (Respite) only once
 // (session.Tracker.Pause). The timer must not add more, or the lease would outlast the session.
-type leaseTimer struct {
-	end       time.Duration // the session lives until then, not counting the grace period
+type sessionDeadline struct {
+	at        time.Duration // the session lives until then, not counting the grace period
 	countedTo time.Duration // end includes the pauses before this time
 }
 
 // advance records that, as of now, the session is known to live until end.
-func (t *leaseTimer) advance(end, now time.Duration) {
-	if end > t.end {
-		t.end = end
+func (t *sessionDeadline) advance(end, now time.Duration) {
+	if end > t.at {
+		t.at = end
 		t.countedTo = now
 	}
 }
 
 // addPause extends the timer by the part of the quorum-confirmed pause that it has not counted yet.
-func (t *leaseTimer) addPause(contact *LeaderContact) {
-	if uncounted := contact.Vouched - max(contact.VouchedSince, t.countedTo); uncounted > 0 {
-		t.end += leaseDuration(uncounted)
-		t.countedTo = contact.Vouched
+func (t *sessionDeadline) addPause(contact *LeaderContact) {
+	if uncounted := contact.PauseEnd - max(contact.PauseStart, t.countedTo); uncounted > 0 {
+		t.at += leaseDuration(uncounted)
+		t.countedTo = contact.PauseEnd
 	}
 }
 
-// vouchedEnd returns the end of the lease during a quorum-confirmed pause. It must hold whether the leader returns or
+// leaseEndInPause returns the end of the lease during a quorum-confirmed pause. It must hold whether the leader returns or
 // is replaced. least is Client.leastTimeout.
-func (t *leaseTimer) vouchedEnd(contact *LeaderContact, least time.Duration) time.Duration {
-	underThisLeader := t.end + leaseDuration(contact.Respite)
-	afterAnElection := contact.Vouched + leaseDuration(min(least, contact.Respite)) // a new leader restarts the timeout
+func (t *sessionDeadline) leaseEndInPause(contact *LeaderContact, timeout time.Duration) time.Duration {
+	underThisLeader := t.at + leaseDuration(contact.GracePeriod)
+	afterAnElection := contact.PauseEnd + leaseDuration(min(timeout, contact.GracePeriod)) // a new leader restarts the timeout
 	return min(underThisLeader, afterAnElection)
 }
 
@@ -110,7 +110,7 @@ func (p *Pipeline) Now() time.Duration { return p.now() }
 // eachLeaseHolder calls visit for every client that has a session or is waiting for one.
 func (p *Pipeline) eachLeaseHolder(visit func(leaseHolder)) {
 	var waiting []leaseHolder
-	p.proposals.createSessions(false, func(r *queuedRequest) bool {
+	p.proposals.findPendingCreates(false, func(r *queuedRequest) bool {
 		if r.client != nil {
 			waiting = append(waiting, leaseHolder{client: r.client, id: r.write.Session})
 		}
@@ -137,8 +137,8 @@ func (c *Client) pingsUnread() bool {
 // disconnectAt returns when a server without a leader should disconnect the client, so that the client has a third of
 // its timeout left to find another server.
 func (c *Client) disconnectAt(s *session.Session) time.Duration {
-	least := c.leastTimeout(s)
-	return c.leaseEnd(s) - leaseDuration(least) + clientReadTimeout(least)
+	timeout := c.leastTimeout(s)
+	return c.leaseEnd(s) - leaseDuration(timeout) + clientReadTimeout(timeout)
 }
 
 // dropUnconfirmed disconnects the clients whose disconnectAt has passed. They would not leave by themselves, because

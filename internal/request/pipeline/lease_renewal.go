@@ -20,14 +20,14 @@ type Leases struct {
 	now     func() time.Duration
 	holders func(visit func(leaseHolder)) // Pipeline.eachLeaseHolder; called under mu
 
-	enabled     atomic.Bool  // Set has been called; a standalone server has no leases
-	quorumHeard atomic.Int64 // LeaderContact.Heard of the epoch that the pipeline leads, or last led
+	enabled       atomic.Bool  // Set has been called; a standalone server has no leases
+	leaderValidAt atomic.Int64 // LeaderContact.Heard of the epoch that the pipeline leads, or last led
 
-	mu           sync.Mutex
-	contact      LeaderContact
-	lastLead     LeaderContact   // the last contact in which this server was the leader
-	leadingEpoch int64           // the epoch of the last beginLead
-	relayed      map[int64]int32 // active sessions that have no connection here, and their timeouts in ms
+	mu                sync.Mutex
+	contact           LeaderContact
+	lastLeaderContact LeaderContact   // the last contact in which this server was the leader
+	leadingEpoch      int64           // the epoch of the last beginLead
+	relayed           map[int64]int32 // active sessions that have no connection here, and their timeouts in ms
 }
 
 // LeaderContact is what the driver knows about a learner's contact with its leader, or a leader's contact with its
@@ -38,23 +38,23 @@ type Leases struct {
 //	leader:   ... Paused ... |--- Unsettled ---| Heard                              now
 //	                         ^ sessions due before here may expire, once Heard >= NoExpiryBefore
 //
-//	learner:  Since |--- confirmed reports ---| Received   VouchedSince |--- pause ---| Vouched |- Respite -|
+//	learner:  Since |--- confirmed reports ---| Received   PauseStart |--- pause ---| Vouched |- Respite -|
 type LeaderContact struct {
-	Heard time.Duration // no newer leader existed at this time
+	LeaderValidAt time.Duration // no newer leader existed at this time
 
-	Leads  int64         // the epoch that this server leads, or 0
-	Paused time.Duration // total length of the pauses that this server has counted as a leader
+	LeadingEpoch int64         // the epoch that this server leads, or 0
+	TotalPause   time.Duration // total length of the pauses that this server has counted as a leader
 
-	Unsettled      time.Duration // length of the interval before Heard that may still turn out to be a pause
+	UndecidedSpan  time.Duration // length of the interval before Heard that may still turn out to be a pause
 	NoExpiryBefore time.Duration // the leader expires no session before this time
 
-	Since, Received time.Duration // the leader has all Touches that this learner sent in this interval
+	ReportsAckedFrom, ReportsAckedUpTo time.Duration // the leader has all Touches that this learner sent in this interval
 
-	// A quorum has confirmed that it did not hear from a leader between VouchedSince and Vouched, so every leader
+	// A quorum has confirmed that it did not hear from a leader between PauseStart and Vouched, so every leader
 	// counts that interval as a pause. Respite is a grace period that each session gets once, after its first pause.
-	VouchedSince, Vouched, Respite time.Duration
+	PauseStart, PauseEnd, GracePeriod time.Duration
 
-	Away bool // this server cannot serve but others may, so its clients should move
+	ClientsShouldMove bool // this server cannot serve but others may, so its clients should move
 }
 
 // A leaseHolder is a client that has a lease.
@@ -85,12 +85,12 @@ func (l *Leases) Set(contact LeaderContact) {
 	defer l.mu.Unlock()
 	was := l.contact
 	l.contact = contact
-	if contact.Leads != 0 {
-		l.lastLead = contact
+	if contact.LeadingEpoch != 0 {
+		l.lastLeaderContact = contact
 	}
-	l.adoptLead()
+	l.updateLeaderValidAt()
 	l.enabled.Store(true)
-	if contact.Received != was.Received || contact.Vouched != was.Vouched {
+	if contact.ReportsAckedUpTo != was.ReportsAckedUpTo || contact.PauseEnd != was.PauseEnd {
 		l.holders(l.renew)
 	}
 }
@@ -118,29 +118,29 @@ func (l *Leases) begin(c *Client, s *session.Session) {
 // unless a quorum-confirmed pause extends it.
 func (l *Leases) renew(h leaseHolder) {
 	contact, lease := &l.contact, &h.client.lease
-	if lease.touchSent != 0 && lease.touchSent <= contact.Received {
-		lease.reported = lease.touchSent
-		lease.touchSent = 0
+	if lease.pendingReportAt != 0 && lease.pendingReportAt <= contact.ReportsAckedUpTo {
+		lease.ackedReportAt = lease.pendingReportAt
+		lease.pendingReportAt = 0
 	}
 	now := l.now()
 	end := time.Duration(lease.end.Load())
-	least := h.client.leastTimeout(h.session)
-	next := contact.Heard + leaseDuration(least)
+	timeout := h.client.leastTimeout(h.session)
+	next := contact.LeaderValidAt + leaseDuration(timeout)
 	switch {
 	case end == leaderLease:
 		return
 	case h.local(): // no leader expires it; the lease only decides when the client is disconnected
 	case now >= end:
 		return
-	case lease.reported >= contact.Since:
-		next = min(next, lease.reported+leaseDuration(h.client.timeout()))
+	case lease.ackedReportAt >= contact.ReportsAckedFrom:
+		next = min(next, lease.ackedReportAt+leaseDuration(h.client.timeout()))
 	default: // the report went to an earlier leader, or was lost with its link
 		next = 0
 	}
-	lease.timer.advance(next, now)
-	if contact.Vouched != 0 {
-		lease.timer.addPause(contact)
-		next = max(next, lease.timer.vouchedEnd(contact, least))
+	lease.deadline.advance(next, now)
+	if contact.PauseEnd != 0 {
+		lease.deadline.addPause(contact)
+		next = max(next, lease.deadline.leaseEndInPause(contact, timeout))
 	}
 	if next > end {
 		lease.end.CompareAndSwap(int64(end), int64(next))
@@ -152,17 +152,17 @@ func (l *Leases) beginLead(epoch int64, clients []*Client) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.leadingEpoch = epoch
-	l.adoptLead()
+	l.updateLeaderValidAt()
 	for _, c := range clients {
 		c.lease.end.Store(leaderLease)
 	}
 }
 
-// adoptLead updates quorumHeard, unless the contact is of another epoch than the one that the pipeline leads. l.mu is
+// updateLeaderValidAt updates leaderValidAt, unless the contact is of another epoch than the one that the pipeline leads. l.mu is
 // held.
-func (l *Leases) adoptLead() {
-	if l.lastLead.Leads == l.leadingEpoch {
-		l.quorumHeard.Store(int64(l.lastLead.Heard))
+func (l *Leases) updateLeaderValidAt() {
+	if l.lastLeaderContact.LeadingEpoch == l.leadingEpoch {
+		l.leaderValidAt.Store(int64(l.lastLeaderContact.LeaderValidAt))
 	}
 }
 
@@ -212,8 +212,8 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 		if !touched && !h.client.pingsUnread() {
 			return
 		}
-		if lease.touchSent == 0 || lease.touchSent < l.contact.Since { // keep the oldest, or a slow link never confirms one
-			lease.touchSent = at
+		if lease.pendingReportAt == 0 || lease.pendingReportAt < l.contact.ReportsAckedFrom { // keep the oldest, or a slow link never confirms one
+			lease.pendingReportAt = at
 		}
 		list = append(list, Touch{h.id, h.client.timeoutMs})
 		delete(l.relayed, h.id)
@@ -222,7 +222,7 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 		list = append(list, Touch{id, ms})
 	}
 	clear(l.relayed)
-	confirmed := at <= l.contact.Received
+	confirmed := at <= l.contact.ReportsAckedUpTo
 	if confirmed {
 		l.holders(l.renew)
 	}
@@ -242,10 +242,10 @@ func (l *Leases) Relay(touches ...Touch) {
 // driver calls Pipeline.Isolated several times per tick.
 func (l *Leases) UntilIsolated() (left time.Duration) {
 	contact := l.last()
-	if contact.Away {
+	if contact.ClientsShouldMove {
 		return 0
 	}
-	return max(0, contact.Heard+l.tick-l.now())
+	return max(0, contact.LeaderValidAt+l.tick-l.now())
 }
 
 // isolated reports whether this ensemble member has lost contact with its leader or quorum.
@@ -257,5 +257,5 @@ func (l *Leases) cutOff(minTimeout time.Duration) bool {
 	const hiccup = 2 * time.Second
 	contact := l.last()
 	limit := max(hiccup, l.tick, clientReadTimeout(minTimeout))
-	return l.enabled.Load() && l.now() >= max(contact.Heard, contact.Since)+limit
+	return l.enabled.Load() && l.now() >= max(contact.LeaderValidAt, contact.ReportsAckedFrom)+limit
 }

@@ -36,11 +36,11 @@ func TestLeaseRestsOnConfirmedReports(t *testing.T) {
 		contact LeaderContact
 		want    time.Duration
 	}{
-		{"confirmed", 6 * s, LeaderContact{Heard: 5 * s, Since: s, Received: 5 * s}, first + 3*s},
-		{"the leader was last heard before it", 6 * s, LeaderContact{Heard: 3 * s, Since: s, Received: 5 * s}, first + 2*s},
-		{"not confirmed", 6 * s, LeaderContact{Heard: 5 * s, Since: s, Received: 3 * s}, first},
-		{"sent to an earlier leader", 6 * s, LeaderContact{Heard: 6 * s, Since: 5 * s, Received: 6 * s}, first},
-		{"confirmed after the lease's end", 11 * s, LeaderContact{Heard: 11 * s, Since: s, Received: 11 * s}, first},
+		{"confirmed", 6 * s, LeaderContact{LeaderValidAt: 5 * s, ReportsAckedFrom: s, ReportsAckedUpTo: 5 * s}, first + 3*s},
+		{"the leader was last heard before it", 6 * s, LeaderContact{LeaderValidAt: 3 * s, ReportsAckedFrom: s, ReportsAckedUpTo: 5 * s}, first + 2*s},
+		{"not confirmed", 6 * s, LeaderContact{LeaderValidAt: 5 * s, ReportsAckedFrom: s, ReportsAckedUpTo: 3 * s}, first},
+		{"sent to an earlier leader", 6 * s, LeaderContact{LeaderValidAt: 6 * s, ReportsAckedFrom: 5 * s, ReportsAckedUpTo: 6 * s}, first},
+		{"confirmed after the lease's end", 11 * s, LeaderContact{LeaderValidAt: 11 * s, ReportsAckedFrom: s, ReportsAckedUpTo: 11 * s}, first},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			r := newLeaseRig()

@@ -47,22 +47,22 @@ func New(t *tree.Tree, opt Options) *Pipeline {
 	p.reads.Bytes = &opt.Meters.Reads.Bytes
 	p.notifier.srv, p.notifier.visit = &p.shared, p.notifier.notify
 	p.nextSession.Store(session.FirstID(opt.ServerID, p.started.UnixMilli()))
-	p.paused.Store(true)
+	p.suspended.Store(true)
 	p.current.Store(new(role(&electing{leaderless: leaderless{p}})))
 	return p
 }
 
 // Start serves as a standalone server, which has no local sessions.
-func (p *Pipeline) Start(log Replicator) {
+func (p *Pipeline) Start(replicator Replicator) {
 	p.opt.LocalSessions = false
 	p.OfferKeeper(true)
-	p.LeadAlone(log)
+	p.LeadAlone(replicator)
 	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }
 
 // LeadAlone makes a standalone server accept writes, at startup or after Pause and Restore.
-func (p *Pipeline) LeadAlone(log Replicator) {
-	l := newLeader(p, log, p.adoptTree(false))
+func (p *Pipeline) LeadAlone(replicator Replicator) {
+	l := newLeader(p, replicator, p.adoptTree(false))
 	p.changeRole(l, 0, func() {})
 	l.closeOrphans()
 }

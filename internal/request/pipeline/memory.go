@@ -17,13 +17,13 @@ import (
 // shortage is a period during which the use is near the limit; shortages are numbered from 1. Any goroutine may call
 // its methods.
 type Memory struct {
-	srv         *shared
-	policy      atomic.Pointer[datalimit.Policy]
-	connections atomic.Int64 // bytes used by connections
-	marked      atomic.Int64 // the last shortage for which the growth counters of watches and sessions were reset
-	refused     [datalimit.Refusals]atomic.Int64
-	lastRefused atomic.Pointer[string]
-	learner     atomic.Int64 // the largest value in reports, in bytes
+	srv            *shared
+	policy         atomic.Pointer[datalimit.Policy]
+	connections    atomic.Int64 // bytes used by connections
+	markedShortage atomic.Int64 // the last shortage for which the growth counters of watches and sessions were reset
+	refused        [datalimit.Refusals]atomic.Int64
+	lastRefused    atomic.Pointer[string]
+	learnerBytes   atomic.Int64 // the largest value in reports, in bytes
 
 	// The last refusal of each kind during this shortage, or nil.
 	refusedWrite, refusedWatch, refusedSession atomic.Pointer[recheck]
@@ -54,14 +54,14 @@ func (m *Memory) SetPolicy(p datalimit.Policy) {
 		m.refusedWatch.Store(nil)
 		m.refusedSession.Store(nil)
 	}
-	if shortage == 0 || shortage == m.marked.Load() {
+	if shortage == 0 || shortage == m.markedShortage.Load() {
 		return
 	}
 	m.srv.sessions.MarkHosts()
 	for _, c := range m.srv.clients.all() {
 		c.watches.Mark()
 	}
-	m.marked.Store(shortage)
+	m.markedShortage.Store(shortage)
 }
 
 // Growth returns the tracker of the tree's growth.
@@ -73,7 +73,7 @@ func (m *Memory) Use() datalimit.Use {
 	return datalimit.Use{
 		Tree:        znodes + acls,
 		TreeGrown:   m.Growth().Grown(),
-		Learner:     m.learner.Load(),
+		Learner:     m.learnerBytes.Load(),
 		Watches:     m.srv.reads.Watches.Bytes(),
 		Sessions:    int64(m.srv.sessions.Len()) * datalimit.SessionBytes,
 		Connections: m.connections.Load(),

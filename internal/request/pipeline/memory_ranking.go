@@ -23,7 +23,7 @@ func (a MemoryUse) rank(b MemoryUse) int {
 // used only if they were reset at the start of the current shortage.
 func (m *Memory) useOf(bytes, grown int64) MemoryUse {
 	shortage := m.Growth().Shortage()
-	if shortage == 0 || shortage != m.marked.Load() {
+	if shortage == 0 || shortage != m.markedShortage.Load() {
 		return MemoryUse{Bytes: bytes}
 	}
 	return MemoryUse{bytes, max(0, grown)}

@@ -58,5 +58,5 @@ func (m *Memory) reviewReports() {
 	for _, r := range m.reports {
 		most = max(most, r.bytes)
 	}
-	m.learner.Store(most)
+	m.learnerBytes.Store(most)
 }

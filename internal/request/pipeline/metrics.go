@@ -48,7 +48,7 @@ func (p *Pipeline) measureHandshake(c *Client, frame []byte) {
 func (p *Pipeline) measureQueue(c *Client) {
 	m := &p.opt.Meters.Reads
 	m.SessionQueue.Add(int(c.queue.length.Load()) + 1)
-	m.SessionReads.Add(int(c.queue.reads.Load()) + 1)
+	m.SessionReads.Add(int(c.queue.ready.Load()) + 1)
 }
 
 // measureSubmitted timestamps the requests, and records how long the writes waited to be submitted.

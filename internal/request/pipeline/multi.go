@@ -24,9 +24,9 @@ var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 //
 // To return the same errors as Apache ZooKeeper, the first step decides whether all steps must be reads or writes
 // (firstReads). Only at the end is that compared with reads.
-func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation,
+func eachStep(d *jute.Coder, isMultiRead bool, find func(proto.OpCode) *operation,
 	yield func(*operation, *prepare.Step)) proto.Code {
-	s, firstReads := stepPool.Get().(*prepare.Step), reads
+	s, stepsAreReads := stepPool.Get().(*prepare.Step), isMultiRead
 	defer stepPool.Put(s)
 	for n := 0; ; n++ {
 		*s = prepare.Step{}
@@ -34,19 +34,19 @@ func eachStep(d *jute.Coder, reads bool, find func(proto.OpCode) *operation,
 		h.Fields(d)
 		entry := find(h.Type)
 		switch {
-		case d.Err() != nil, h.Done && firstReads && !reads, !h.Done && entry.step == nil:
+		case d.Err() != nil, h.Done && stepsAreReads && !isMultiRead, !h.Done && entry.step == nil:
 			return proto.ErrMarshalling
-		case h.Done && firstReads != reads:
+		case h.Done && stepsAreReads != isMultiRead:
 			return errWriteInRead
 		case h.Done:
 			return proto.OK
 		case n == 0:
-			firstReads = entry.part != nil
+			stepsAreReads = entry.readStep != nil
 		}
 		s.Op, s.Prepare = h.Type, entry.prepare
 		entry.step(s, d)
 		switch {
-		case d.Err() != nil, s.Refusal == proto.OK && firstReads != (entry.part != nil):
+		case d.Err() != nil, s.Refusal == proto.OK && stepsAreReads != (entry.readStep != nil):
 			return proto.ErrMarshalling
 		case s.Refusal != proto.OK:
 			return s.Refusal
@@ -67,7 +67,7 @@ func decodeSteps(multi *prepare.Step, d *jute.Coder, find func(proto.OpCode) *op
 func queryMulti(r *query.Read, out []byte) ([]byte, proto.Code) {
 	var steps []query.Step
 	code := eachStep(r.Decoder(), true, lookup, func(entry *operation, s *prepare.Step) {
-		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: entry.part})
+		steps = append(steps, query.Step{Op: s.Op, Path: s.Path, Part: entry.readStep})
 	})
 	switch code {
 	case proto.OK:

@@ -14,23 +14,23 @@ import (
 
 // Relay calls pass to forward a request of the observer from. If the session has moved to another server, it reports
 // late instead. A sync is always forwarded: it is harmless, and the observer matches responses to syncs by their order.
-func (p *Pipeline) Relay(from, session int64, op proto.OpCode, pass func()) (late bool) {
+func (p *Pipeline) Relay(from, session int64, op proto.OpCode, forward func()) (moved bool) {
 	p.asLearner(func(*learner) {
 		s := p.sessions.Get(session)
-		late = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from))
-		if late {
+		moved = s != nil && op != proto.OpCreateSession && op != proto.OpSync && !s.Claim(member(from))
+		if moved {
 			p.opt.Logger.Warn("rejected a request forwarded by an observer: the session has moved to another server",
 				"from", from, "session", proto.SessionID(session), "op", op)
 		} else {
-			pass()
+			forward()
 		}
 	})
-	return late
+	return moved
 }
 
 // RelayRevalidate moves a session to the observer from, and calls pass to forward the
 // observer's REVALIDATE.
-func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
+func (p *Pipeline) RelayRevalidate(from, session int64, forward func()) {
 	p.asLearner(func(*learner) {
 		if s := p.sessions.Get(session); s != nil {
 			if c, ok := s.Owner().(*Client); ok {
@@ -38,7 +38,7 @@ func (p *Pipeline) RelayRevalidate(from, session int64, pass func()) {
 			}
 			s.SetOwner(member(from))
 		}
-		pass()
+		forward()
 	})
 }
 

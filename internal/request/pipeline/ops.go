@@ -28,11 +28,11 @@ type operation struct {
 	apply   txnApplier                       // on the applier: changes the tree and encodes the response
 	audit   string                           // its name in the audit log, or unaudited
 
-	step func(*prepare.Step, *jute.Coder) // decodes it as a step of a multi or multiRead; nil if not allowed there
-	part *query.Part                      // serves it as a step of a multiRead; nil if it belongs in a multi
+	step     func(*prepare.Step, *jute.Coder) // decodes it as a step of a multi or multiRead; nil if not allowed there
+	readStep *query.Part                      // serves it as a step of a multiRead; nil if it belongs in a multi
 
-	feature proto.Features // the flag that advertises one of Keeper's operations (keeper.go)
-	member  *query.Member  // serves it as a member of Keeper's multiRead
+	feature    proto.Features // the flag that advertises one of Keeper's operations (keeper.go)
+	keeperRead *query.Member  // serves it as a member of Keeper's multiRead
 }
 
 type kind uint8
@@ -71,9 +71,9 @@ const unaudited = "-"
 
 // operations is the dispatch table for the opcodes that a client may send.
 var operations = map[proto.OpCode]*operation{
-	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light, member: query.ExistsMember},
+	proto.OpExists:               {short: "EXIS", kind: kindRead, paths: lookedUp, query: query.Exists, cost: light, keeperRead: query.ExistsMember},
 	proto.OpGetACL:               {short: "GETA", kind: kindRead, paths: lookedUp, query: query.ACL, cost: light},
-	proto.OpGetChildren2:         {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children2, member: query.Children2Member},
+	proto.OpGetChildren2:         {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children2, keeperRead: query.Children2Member},
 	proto.OpGetEphemerals:        {short: "GETE", kind: kindRead, paths: named, query: query.Ephemerals, cost: slow},
 	proto.OpGetAllChildrenNumber: {short: "GETACN", kind: kindRead, paths: named, query: query.AllChildrenNumber, cost: light},
 	proto.OpMultiRead:            {short: "MLTR", kind: kindRead, paths: inSteps, query: queryMulti, cost: slow},
@@ -89,9 +89,9 @@ var operations = map[proto.OpCode]*operation{
 	proto.OpSASL:                 {short: "NA", kind: kindSASL, paths: noPath},
 
 	proto.OpGetData: {short: "GETD", kind: kindRead, paths: lookedUp, query: query.Data, cost: light,
-		step: prepare.DecodeReadStep, part: query.DataPart, member: query.DataMember},
+		step: prepare.DecodeReadStep, readStep: query.DataPart, keeperRead: query.DataMember},
 	proto.OpGetChildren: {short: "GETC", kind: kindRead, paths: lookedUp, query: query.Children,
-		step: prepare.DecodeReadStep, part: query.ChildrenPart, member: query.ChildrenMember},
+		step: prepare.DecodeReadStep, readStep: query.ChildrenPart, keeperRead: query.ChildrenMember},
 
 	proto.OpCreate: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
 		decode: prepare.DecodeCreate, step: prepare.DecodeCreateStep, prepare: prepare.Create, apply: singleApplier(appendPath)},
@@ -102,41 +102,41 @@ var operations = map[proto.OpCode]*operation{
 	proto.OpCreateTTL: {short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
 		decode: prepare.DecodeCreateTTL, step: prepare.DecodeCreateTTLStep, prepare: prepare.Create, apply: singleApplier(appendCreated)},
 	proto.OpDelete: {short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeDelete, step: prepare.DecodeDelete, prepare: prepare.Delete, apply: noRecord},
+		decode: prepare.DecodeDelete, step: prepare.DecodeDelete, prepare: prepare.Delete, apply: emptyBody},
 	proto.OpSetData: {short: "SETD", kind: kindWrite, paths: lookedUp, audit: "setData",
 		decode: prepare.DecodeSetData, step: prepare.DecodeSetData, prepare: prepare.SetData, apply: singleApplier(appendStat)},
 	proto.OpSetACL: {short: "SETA", kind: kindWrite, paths: lookedUp, audit: "setAcl",
 		decode: prepare.DecodeSetACL, prepare: prepare.SetACL, apply: singleApplier(appendStat)},
 	proto.OpDeleteContainer: {short: "DELE", kind: kindWrite, paths: named, audit: "delete",
-		decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer, apply: noRecord},
+		decode: prepare.DecodeDeleteContainer, prepare: prepare.DeleteContainer, apply: emptyBody},
 	proto.OpMulti: {short: "MULT", kind: kindWrite, paths: inSteps, audit: "multiOperation",
 		decode: decodeMulti, prepare: prepare.Multi, apply: multiApplier{}},
 	proto.OpReconfig: {short: "RECO", kind: kindWrite, paths: noPath, audit: "reconfig",
 		decode: prepare.DecodeReconfig, prepare: prepare.Reconfig, apply: singleApplier(appendNode)},
 	proto.OpCloseSession: {short: "CLOS", kind: kindWrite, paths: noPath, audit: unaudited, // auditTxn records its znodes
-		prepare: prepare.CloseSession, apply: noRecord},
+		prepare: prepare.CloseSession, apply: emptyBody},
 	proto.OpCheck: {short: "CHEC", kind: kindUnknown, paths: named, audit: unaudited, // only valid in a multi
-		step: prepare.DecodeDelete, prepare: prepare.Check, apply: noRecord},
+		step: prepare.DecodeDelete, prepare: prepare.Check, apply: emptyBody},
 
-	proto.OpFilteredList:  {feature: proto.FeatureFilteredList, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.FilteredMember},
-	proto.OpListWithStats: {feature: proto.FeatureListWithStats, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.StatsMember},
-	proto.OpListRecursive: {feature: proto.FeatureListRecursive, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, member: query.RecursiveMember},
+	proto.OpFilteredList:  {feature: proto.FeatureFilteredList, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, keeperRead: query.FilteredMember},
+	proto.OpListWithStats: {feature: proto.FeatureListWithStats, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, keeperRead: query.StatsMember},
+	proto.OpListRecursive: {feature: proto.FeatureListRecursive, short: "GETC", kind: kindRead, paths: lookedUp, cost: slow, keeperRead: query.RecursiveMember},
 	proto.OpCheckNotExists: {feature: proto.FeatureCheckNotExists, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
-		decode: prepare.DecodeCheckNotExists, step: prepare.DecodeCheckNotExists, prepare: prepare.CheckNotExists, apply: noReply},
+		decode: prepare.DecodeCheckNotExists, step: prepare.DecodeCheckNotExists, prepare: prepare.CheckNotExists, apply: keeperEmpty},
 	proto.OpCheckStat: {feature: proto.FeatureCheckStat, short: "CHEC", kind: kindWrite, paths: lookedUp, audit: unaudited,
-		decode: prepare.DecodeCheckStat, step: prepare.DecodeCheckStat, prepare: prepare.CheckStat, apply: noReply},
+		decode: prepare.DecodeCheckStat, step: prepare.DecodeCheckStat, prepare: prepare.CheckStat, apply: keeperEmpty},
 	proto.OpCreateIfNotExists: {feature: proto.FeatureCreateIfNotExists, short: "CREA", kind: kindWrite, paths: lookedUp, audit: "create",
-		decode: prepare.DecodeCreateIfNotExists, step: prepare.DecodeCreateIfNotExists, prepare: prepare.CreateIfNotExists, apply: pathReply},
+		decode: prepare.DecodeCreateIfNotExists, step: prepare.DecodeCreateIfNotExists, prepare: prepare.CreateIfNotExists, apply: keeperPath},
 	proto.OpTryRemove: {feature: proto.FeatureTryRemove, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeTryRemove, step: prepare.DecodeTryRemove, prepare: prepare.TryRemove, apply: noReply},
+		decode: prepare.DecodeTryRemove, step: prepare.DecodeTryRemove, prepare: prepare.TryRemove, apply: keeperEmpty},
 	proto.OpRemoveRecursive: {feature: proto.FeatureRemoveRecursive, short: "DELE", kind: kindWrite, paths: lookedUp, audit: "delete",
-		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, apply: noReply},
+		decode: prepare.DecodeRemoveRecursive, step: prepare.DecodeRemoveRecursive, prepare: prepare.RemoveRecursive, apply: keeperEmpty},
 }
 
 // These entries are not selected by a client's opcode.
 var (
 	createSession = &operation{short: "SESS", kind: kindWrite, paths: noPath, audit: unaudited, // it changes no znode
-		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, apply: noRecord}
+		decode: prepare.DecodeCreateSession, prepare: prepare.CreateSession, apply: emptyBody}
 	leaveSession = &operation{kind: kindLeave}
 	unknown      = &operation{short: "NA"}
 )

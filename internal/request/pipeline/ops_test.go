@@ -109,11 +109,11 @@ func TestRows(t *testing.T) {
 				t.Errorf("its name in the audit log is %q, and its example leaves %q", row.audit, e.audited)
 			}
 			e.play(t, op)
-			if row.member != nil {
+			if row.keeperRead != nil {
 				example{rec: steps{{op, e.rec}}, paths: e.paths, keeperForm: true}.play(t, proto.OpMultiRead)
 			}
 			switch inList := (example{rec: steps{{op, e.rec}}, paths: e.paths, audited: e.audited}); {
-			case row.part != nil:
+			case row.readStep != nil:
 				inList.play(t, proto.OpMultiRead)
 			case row.step != nil:
 				inList.play(t, proto.OpMulti)
@@ -137,9 +137,9 @@ func checkFields(t *testing.T, op proto.OpCode, row *operation) {
 		"prepare":               row.prepare != nil == writes,
 		"reply":                 row.apply != nil == writes,
 		"audit":                 row.audit != "" == writes,
-		"member":                row.member == nil || reads,
+		"member":                row.keeperRead == nil || reads,
 		"feature":               row.feature != 0 == (op >= proto.OpFilteredList),
-		"part":                  row.part != nil == (row.step != nil && reads),
+		"part":                  row.readStep != nil == (row.step != nil && reads),
 	} {
 		if !ok {
 			t.Errorf("%v: its %s is missing, or does not suit its kind", op, field)

@@ -61,7 +61,7 @@ func warmChanges(v tree.View, items []committedTxn) {
 	for i := range items {
 		t := &items[i].txn
 		m, isMulti := t.Body.(*proto.MultiTxn)
-		if items[i].own != nil || isMulti && len(m.Ops) > prepare.WarmSteps {
+		if items[i].proposedHere != nil || isMulti && len(m.Ops) > prepare.WarmSteps {
 			continue
 		}
 		for c := range change.All(t) {

@@ -81,9 +81,9 @@ func (t *proposalTable) takeCreateSession(session int64, typ proto.OpCode) *queu
 	return r
 }
 
-// createSessions returns the createSession requests that satisfy match, ordered by session id. It also removes them if
+// findPendingCreates returns the createSession requests that satisfy match, ordered by session id. It also removes them if
 // remove is set.
-func (t *proposalTable) createSessions(remove bool, match func(*queuedRequest) bool) (list []*queuedRequest) {
+func (t *proposalTable) findPendingCreates(remove bool, match func(*queuedRequest) bool) (list []*queuedRequest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(t.creating)) {

@@ -36,7 +36,7 @@ type requestQueue struct {
 	mu         sync.Mutex
 	head, tail *queuedRequest
 	length     atomic.Int32
-	reads      atomic.Int32 // requests for which needsNoCommit is true
+	ready      atomic.Int32 // requests for which needsNoCommit is true
 	writeBytes atomic.Int64 // size of the writes and syncs, including refused ones
 	draining   bool         // drain is running
 	shrunk     sync.Cond    // wakes the client's reader; see waitWhile
@@ -55,7 +55,7 @@ func (q *requestQueue) push(r *queuedRequest) {
 		q.writeBytes.Add(int64(r.size()))
 	}
 	if r.needsNoCommit() {
-		q.reads.Add(1)
+		q.ready.Add(1)
 	}
 }
 
@@ -66,7 +66,7 @@ func (q *requestQueue) pop() {
 		q.writeBytes.Add(-int64(q.head.size()))
 	}
 	if q.head.needsNoCommit() {
-		q.reads.Add(-1)
+		q.ready.Add(-1)
 	}
 	q.head = q.head.next
 	if q.head == nil {
@@ -80,7 +80,7 @@ func (q *requestQueue) pop() {
 func (q *requestQueue) clear() {
 	q.head = nil
 	q.tail = nil
-	q.reads.Store(0)
+	q.ready.Store(0)
 	q.length.Store(0)
 	q.writeBytes.Store(0)
 	q.shrunk.Signal()
@@ -90,7 +90,7 @@ func (q *requestQueue) clear() {
 // the log. Reads are checked too, because a write that the role refuses is queued like a read.
 func (q *requestQueue) full(maxBytes int64) bool {
 	tooManyBytes := maxBytes > 0 && q.writeBytes.Load() > maxBytes
-	return tooManyBytes || q.reads.Load() > readsQueued
+	return tooManyBytes || q.ready.Load() > readsQueued
 }
 
 // firstWrite returns the oldest write that waits for its transaction, or nil. q.mu is held.
@@ -126,7 +126,7 @@ func (c *Client) enqueue(r *queuedRequest) (reads int) {
 	if r.needsNoCommit() {
 		c.startDrain()
 	}
-	return int(c.queue.reads.Load())
+	return int(c.queue.ready.Load())
 }
 
 // waitWhile blocks the client's reader while full reports true. full runs under c.queue.mu. If the pipeline stops,
@@ -210,13 +210,13 @@ func (c *Client) synced(r *queuedRequest) {
 // syncToRead makes a pending sync an ordinary read. c.queue.mu is held.
 func (c *Client) syncToRead(r *queuedRequest) {
 	r.pending = false
-	c.queue.reads.Add(1)
+	c.queue.ready.Add(1)
 	c.srv.admission.uncount(r)
 }
 
 // headIsReady reports whether the head of the queue can be served now. c.queue.mu is held.
 func (c *Client) headIsReady() bool {
-	return c.queue.head != nil && c.queue.head.needsNoCommit() && !c.srv.paused.Load()
+	return c.queue.head != nil && c.queue.head.needsNoCommit() && !c.srv.suspended.Load()
 }
 
 // serveHead serves the read at the head of the queue, and removes it unless it must wait for memory. c.queue.mu is held
@@ -246,7 +246,7 @@ func (c *Client) startDrain() {
 func (c *Client) drain() {
 	var v viewer
 	for work := (deferredWork{}); ; {
-		v = viewer{open: true, pinned: true}
+		v = viewer{open: true, servesQueue: true}
 		v.SetView(c.srv.tree.View(c.number))
 		v.opened = c.srv.now()
 		c.queue.mu.Lock()

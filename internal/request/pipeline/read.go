@@ -19,10 +19,10 @@ import (
 // each viewer: a Reader's, the applier or Client.drain.
 type viewer struct {
 	query.Read
-	open     bool
-	pinned   bool // serves queued reads: close does nothing, and the owner closes the view
-	cost     int  // reads served from this view; see readsPerView
-	dequeued int  // reads taken from request queues, for the metrics
+	open        bool
+	servesQueue bool // serves queued reads: close does nothing, and the owner closes the view
+	cost        int  // reads served from this view; see readsPerView
+	dequeued    int  // reads taken from request queues, for the metrics
 
 	// opened is when the view was opened. Nothing blocks inside a view, so it also serves as the response time.
 	opened time.Duration
@@ -51,7 +51,7 @@ func (v *viewer) enter(c *Client) tree.View {
 }
 
 func (v *viewer) close() {
-	if v.open && !v.pinned {
+	if v.open && !v.servesQueue {
 		v.View.Close()
 		v.open = false
 	}
@@ -85,7 +85,7 @@ func (v *viewer) reportLatency(srv *shared) {
 
 // latencies returns the metric for this viewer's reads: those that waited in a queue, or those served directly.
 func (v *viewer) latencies(srv *shared) *meter.Distribution {
-	if v.pinned {
+	if v.servesQueue {
 		return &srv.opt.Meters.Reads.Queued
 	}
 	return &srv.opt.Meters.Reads.Direct

@@ -150,7 +150,7 @@ func (rd *Reader) dispatch(c *Client, req *request) {
 			return
 		}
 	case req.operation.isKeeperRead() && req.keeperRead == nil: // these are slow operations, so admit has closed the view
-		req.refusal = req.decodeMembers(rd.p.opt.MaxRecord)
+		req.refusal = req.decodeKeeperRead(rd.p.opt.MaxRecord)
 	case kind == kindPing:
 		req.xid = proto.XidPing
 		answered := c.notePing(req.received)
@@ -175,7 +175,7 @@ func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
 	if code != proto.OK {
 		return code
 	}
-	if r.write.Keeper && !c.useKeeperOps() { // Keeper's operations were turned off just now
+	if r.write.Keeper && !c.tryUseKeeperOps() { // Keeper's operations were turned off just now
 		return proto.ErrUnimplemented
 	}
 	r.client = c
@@ -219,11 +219,11 @@ func (c *Client) overtakeAfter() time.Duration { return max(time.Second, c.timeo
 // and otherwise queues the request. It first submits the batched writes, so that they are in the queue.
 func (rd *Reader) respondInOrder(c *Client, req *request) {
 	rd.SubmitWrites()
-	switch paused := rd.p.paused.Load(); {
+	switch suspended := rd.p.suspended.Load(); {
 	case c.reader.gone:
-	case !paused && c.queue.length.Load() == 0:
+	case !suspended && c.queue.length.Load() == 0:
 		rd.respondNow(c, req)
-	case req.operation.kind == kindPing && (paused || c.queue.stuck(req.received-c.overtakeAfter())):
+	case req.operation.kind == kindPing && (suspended || c.queue.stuck(req.received-c.overtakeAfter())):
 		// Clients recognise this response by its xid, so it may overtake others. Without it they would time out. It
 		// needs no view, which matters because the tree may be loading.
 		c.send(req, proto.Zxid(rd.p.applied.Load()), proto.OK, nil, rd.p.now())

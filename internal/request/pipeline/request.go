@@ -80,8 +80,8 @@ func newWrite(req *request, session int64) *queuedRequest {
 	return r
 }
 
-// newSession returns the write that creates a session.
-func newSession(id int64, timeoutMs int32, now time.Duration) *queuedRequest {
+// newCreateSession returns the write that creates a session.
+func newCreateSession(id int64, timeoutMs int32, now time.Duration) *queuedRequest {
 	r := newWrite(&request{op: proto.OpCreateSession, operation: createSession, received: now}, id)
 	r.body = binary.BigEndian.AppendUint32(nil, uint32(timeoutMs))
 	r.write.Decode(r.operation.decode, r.body, len(r.body))

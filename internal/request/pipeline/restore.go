@@ -52,7 +52,7 @@ func (p *Pipeline) Restore(load func(*tree.Loader) error, fuzzy bool) error {
 	p.forgetProposals()
 	p.resetSessions(0)
 	// End each session whose upgrade was sent but is not in the new tree. It may have been upgraded and closed since.
-	for _, r := range p.proposals.createSessions(true, wasSent) {
+	for _, r := range p.proposals.findPendingCreates(true, wasSent) {
 		if s := p.sessions.Get(r.write.Session); s != nil && s.Fail() {
 			p.endSession(s)
 		}

@@ -52,24 +52,24 @@ type role interface {
 
 func (p *Pipeline) role() role { return *p.current.Load() }
 
-// Pause switches to the electing role. Commit may still be called.
-func (p *Pipeline) Pause() {
+// Suspend switches to the electing role. Commit may still be called.
+func (p *Pipeline) Suspend() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pause()
+	p.suspend()
 }
 
-// Paused reports whether requests wait for the next role.
-func (p *Pipeline) Paused() bool { return p.paused.Load() }
+// Suspended reports whether requests wait for the next role.
+func (p *Pipeline) Suspended() bool { return p.suspended.Load() }
 
-// pause ends the current term, unless the role is already electing. Waiting resumes start over in the next role. p.mu
+// suspend ends the current term, unless the role is already electing. Waiting resumes start over in the next role. p.mu
 // is held.
-func (p *Pipeline) pause() *electing {
+func (p *Pipeline) suspend() *electing {
 	e, ok := p.role().(*electing)
 	if !ok {
 		p.role().end()
 		e = &electing{leaderless: leaderless{p}, handshakes: p.endResumes()}
-		p.paused.Store(true)
+		p.suspended.Store(true)
 		p.current.Store(new(role(e)))
 		if p.closed.Load() {
 			p.stopWaiting() // a closed pipeline resends nothing, so the requests in flight will never complete
@@ -81,11 +81,11 @@ func (p *Pipeline) pause() *electing {
 // Lead makes the server the leader of a new epoch, given as its zxid with counter 0. All earlier transactions must have
 // been passed to Commit. Session timeouts restart now, or at time grace if that is later. If endsSessions is set, the
 // leader's first writes close all sessions.
-func (p *Pipeline) Lead(ship Leadership, epoch proto.Zxid, grace time.Duration, endsSessions bool) {
-	l := newLeader(p, ship, epoch)
+func (p *Pipeline) Lead(leadership Leadership, epoch proto.Zxid, timeoutsStartAt time.Duration, endsSessions bool) {
+	l := newLeader(p, leadership, epoch)
 	l.endsSessions = endsSessions
-	l.barrier, l.lastZxid = ship.Barrier, epoch|math.MaxUint32
-	p.changeRole(l, grace, func() {
+	l.barrier, l.maxZxid = leadership.Barrier, epoch|math.MaxUint32
+	p.changeRole(l, timeoutsStartAt, func() {
 		if p.opt.LeaderAlone {
 			p.dropAll(whyLeaderAlone)
 			p.refuseNewSessions(whyLeaderAlone, anyRequest)
@@ -130,7 +130,7 @@ func (p *Pipeline) ReadOnly() {
 func (p *Pipeline) Disconnect(why string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pause()
+	p.suspend()
 	p.dropAll(why)
 	p.refuseNewSessions(why, anyRequest)
 }
@@ -138,12 +138,12 @@ func (p *Pipeline) Disconnect(why string) {
 // changeRole starts a term of next, and hands it every request and handshake that has been waiting. It all happens
 // under p.mu, so no new write can overtake the resent ones. between runs after the old term has ended and before the
 // new one starts, to drop what must not be resent. grace is as for Lead.
-func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
+func (p *Pipeline) changeRole(next role, timeoutsStartAt time.Duration, dropUnsendable func()) {
 	defer next.flush()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	handshakes := p.pause().handshakes
-	between()
+	handshakes := p.suspend().handshakes
+	dropUnsendable()
 	p.digests.beginRole(next, p.tree.Shows())
 	if p.digests.RefusesClients() {
 		p.dropAll(whyDigestMismatch)
@@ -151,15 +151,15 @@ func (p *Pipeline) changeRole(next role, grace time.Duration, between func()) {
 
 	// Discard the old term's state, and start the new term.
 	p.forgetProposals()
-	p.resetSessions(grace)
+	p.resetSessions(timeoutsStartAt)
 	p.current.Store(&next)
-	p.paused.Store(false)
+	p.suspended.Store(false)
 	if l, leads := next.(*leader); leads && l.endsSessions {
 		l.endAllSessions()
 	}
 
 	// Collect the pending requests in queue order, and send them again.
-	again := p.proposals.createSessions(false, anyRequest) // first, so that an upgrade precedes the write that needs it
+	again := p.proposals.findPendingCreates(false, anyRequest) // first, so that an upgrade precedes the write that needs it
 	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {
 			c.drop("")
@@ -203,7 +203,7 @@ func (p *Pipeline) forgetProposals() {
 // false during an election. The applier calls it after Commit, Learn, Lead and DigestChecker.Guard.
 func (p *Pipeline) EnforceDigest() (_ DigestResult, ok bool) {
 	p.digests.publish(p.tree.Shows())
-	if p.paused.Load() {
+	if p.suspended.Load() {
 		return DigestResult{}, false
 	}
 	if p.digests.RefusesClients() {

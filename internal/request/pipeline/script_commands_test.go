@@ -187,31 +187,33 @@ func (s *scenario) runServer(c *command) bool {
 		s.grace = subject().p.Now() + duration(c.arg[1])
 		s.elect(subject())
 	case c.is("_ hears a quorum"):
-		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) { k.Heard, k.Received = now, now })
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) { k.LeaderValidAt, k.ReportsAckedUpTo = now, now })
 	case c.is("_ hears a leader that last heard it _ ago"):
-		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) { k.Heard, k.Received = now, now-duration(c.arg[1]) })
+		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
+			k.LeaderValidAt, k.ReportsAckedUpTo = now, now-duration(c.arg[1])
+		})
 	case c.is("_ hears a quorum after a silence of _"):
 		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
-			k.Heard, k.Respite = now, 2*tick
-			k.Paused += duration(c.arg[1])
+			k.LeaderValidAt, k.GracePeriod = now, 2*tick
+			k.TotalPause += duration(c.arg[1])
 		})
 	case c.is("_ hears a quorum that may have paused in the last _"):
 		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
-			k.Heard = now
-			k.Unsettled = duration(c.arg[1])
+			k.LeaderValidAt = now
+			k.UndecidedSpan = duration(c.arg[1])
 		})
 	case c.is("_ hears that a quorum has no leader"):
 		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
-			k.VouchedSince = k.Heard
-			k.Heard, k.Vouched, k.Respite = now, now, 2*tick
+			k.PauseStart = k.LeaderValidAt
+			k.LeaderValidAt, k.PauseEnd, k.GracePeriod = now, now, 2*tick
 		})
 	case c.is("_ hears of a pause of _"):
 		subject().hear(func(k *pipeline.LeaderContact, now time.Duration) {
-			k.VouchedSince = now - duration(c.arg[1])
-			k.Heard, k.Vouched, k.Respite = now, now, 2*tick
+			k.PauseStart = now - duration(c.arg[1])
+			k.LeaderValidAt, k.PauseEnd, k.GracePeriod = now, now, 2*tick
 		})
 	case c.is("_ is of no use"):
-		subject().hear(func(k *pipeline.LeaderContact, _ time.Duration) { k.Away = true })
+		subject().hear(func(k *pipeline.LeaderContact, _ time.Duration) { k.ClientsShouldMove = true })
 		subject().p.Isolated()
 	case c.is("_ checks its clients"):
 		subject().p.Isolated()

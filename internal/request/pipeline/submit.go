@@ -79,7 +79,7 @@ func (p *Pipeline) submit(list []*queuedRequest) bool {
 // server knows it. It must not own an ephemeral znode, which would stay forever if that server failed. So the upgrade
 // is sent before the first ephemeral create, and resent to each new leader until it is committed.
 func (p *Pipeline) upgrade(s *session.Session) *queuedRequest {
-	r := newSession(s.ID(), s.Timeout(), p.now())
+	r := newCreateSession(s.ID(), s.Timeout(), p.now())
 	p.proposals.addCreateSession(r)
 	return r
 }

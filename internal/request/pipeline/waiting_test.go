@@ -149,7 +149,7 @@ func TestElectionEndsDrain(t *testing.T) {
 		drained.Store(true)
 	}()
 	testutil.Await(t, "Drain to begin", w.p.closed.Load)
-	w.p.Pause()
+	w.p.Suspend()
 	testutil.Await(t, "Drain to return", drained.Load)
 }
 
@@ -165,7 +165,7 @@ func TestRefusedWritesAreBounded(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			r := newRig(t, func(o *Options) { o.WritingMax = 10_000 })
 			w := r.connect()
-			r.p.Pause()
+			r.p.Suspend()
 			refused := step{proto.OpCreateTTL, &proto.CreateTTL{Path: "/a", Data: make([]byte, tc.data), ACL: everyone, TTL: -1}}
 			const sent = 3 * readsQueued
 			done := w.sendInBackground(slices.Repeat([]step{refused}, sent)...)

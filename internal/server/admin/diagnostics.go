@@ -74,7 +74,7 @@ func (a *Admin) ruleFacts() (list []diag.RuleFacts) {
 			Name:        r.Name,
 			Fingerprint: r.Fingerprint(),
 			Temporary:   cfg.ChangedSinceStart(config.LimitPrefix + r.Name),
-			NoZnode:     r.Who.Scheme == limit.Path && a.src.Pipeline.Unmatched(r),
+			NoZnode:     r.Who.Scheme == limit.Path && a.src.Pipeline.LooksMistyped(r),
 		})
 	}
 	return list

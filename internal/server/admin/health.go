@@ -39,7 +39,7 @@ func (a *Admin) Ready() error {
 		return errors.New(`it has no client port: set clientPort, or end its server line with ";2181"`)
 	case a.src.LogBlocked() > limit:
 		return fmt.Errorf("a write to the transaction log has waited more than %v for the disk", limit)
-	case a.src.Peer == nil && a.src.Pipeline.Paused():
+	case a.src.Peer == nil && a.src.Pipeline.Suspended():
 		return errors.New("it is restoring a backup")
 	case a.src.Peer == nil:
 		return nil

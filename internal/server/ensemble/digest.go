@@ -20,7 +20,7 @@ func (n *node) beginDigestStatus() {
 	s := n.opt.State.DigestStatus
 	n.digestStatus.Store(&s)
 	if s.Differs {
-		n.opt.Pipeline.DigestChecker().Distrust()
+		n.opt.Pipeline.DigestChecker().AssumeMismatch()
 		n.log.Warn("the digests disagreed on this server before its start: "+s.Problem(), "epoch", s.Epoch, "zxid", s.Zxid)
 	}
 }
@@ -67,7 +67,7 @@ func (n *node) upToDate(p proto.Packet) peernet.Item {
 		return peernet.Encode(&p)
 	}
 	// Read the counter first: the applier decrements it only after pausing, so no pause can be missed.
-	if n.queuedPauses.Load() == 0 && !n.opt.Pipeline.Paused() {
+	if n.queuedPauses.Load() == 0 && !n.opt.Pipeline.Suspended() {
 		return peernet.Item{Frame: frame()}
 	}
 	return peernet.Item{Body: func(w io.Writer) error {
@@ -91,7 +91,7 @@ func (n *node) shut() error {
 	if problem := n.DigestStatus().Problem(); problem != "" {
 		return errors.New(problem)
 	}
-	if n.opt.Pipeline.Paused() { // a fuzzy tree differs while it catches up
+	if n.opt.Pipeline.Suspended() { // a fuzzy tree differs while it catches up
 		return nil
 	}
 	return errors.New(zab.DigestStatus{Differs: true}.Problem())

@@ -204,7 +204,7 @@ func (l *loop) execute(o *zab.Out) error {
 		l.role.contact(*o.Lease)
 	}
 	if o.Guard != nil {
-		l.opt.Pipeline.DigestChecker().Guard(*o.Guard)
+		l.opt.Pipeline.DigestChecker().SetRefuseOnMismatch(*o.Guard)
 	}
 	if o.Became != nil {
 		epoch := l.role.status.Epoch

@@ -72,7 +72,7 @@ func (n *node) queuePause() {
 	n.queuedPauses.Add(1)
 	n.applier.then(0, func() {
 		n.view.setReadOnly(false)
-		n.opt.Pipeline.Pause()
+		n.opt.Pipeline.Suspend()
 		n.queuedPauses.Add(-1)
 	})
 }
@@ -164,8 +164,8 @@ func (r *role) contact(c zab.Lease) {
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
 	r.opt.Pipeline.Leases().Set(pipeline.LeaderContact{
-		Heard: c.Heard, Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, Since: c.Since, Received: c.Received,
-		VouchedSince: c.VouchedSince, Vouched: c.Vouched, Respite: zab.Respite * r.opt.Zab.Tick, Away: c.Away,
+		LeaderValidAt: c.Heard, LeadingEpoch: c.Leads, TotalPause: c.Paused, UndecidedSpan: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, ReportsAckedFrom: c.Since, ReportsAckedUpTo: c.Received,
+		PauseStart: c.VouchedSince, PauseEnd: c.Vouched, GracePeriod: zab.Respite * r.opt.Zab.Tick, ClientsShouldMove: c.Away,
 	})
 	if c.Away {
 		r.silenceAt = 0

@@ -11,7 +11,7 @@ import (
 // Calls must not overlap each other or Close.
 func (s *Single) Restore(b Backup) error {
 	defer b.Close()
-	s.pipe.Pause()
+	s.pipe.Suspend()
 	s.stop()
 	if s.writer.Wait(); s.failure != nil {
 		return errors.New("cannot restore after a transaction log write failure")

@@ -35,7 +35,7 @@ func (s *server) record(o *zab.Out) {
 // proof returns the data of an UPTODATE. In internal/server/ensemble a new leader waits for its applier
 // first. Here it does so only if the trees are split, so that other runs keep their lagging appliers.
 func (v *service) proof() []byte {
-	if v.s.r.split != nil && (v.queuedPauses > 0 || v.pipe.Paused()) {
+	if v.s.r.split != nil && (v.queuedPauses > 0 || v.pipe.Suspended()) {
 		v.catchUp()
 	}
 	return v.pipe.DigestChecker().EncodedDigest()
@@ -87,7 +87,7 @@ func (v *service) checkStray() {
 	case r.strayed == nil || !v.hasStray():
 	case r.strayed != v.s:
 		v.s.fail("has copied the wrong tree of server %d", r.strayed.id)
-	case v.mode == learning && !v.pipe.Paused() && v.applied.digest != r.strayedAt.digest && !v.pipe.DigestChecker().RefusesClients() && !r.strayLed:
+	case v.mode == learning && !v.pipe.Suspended() && v.applied.digest != r.strayedAt.digest && !v.pipe.DigestChecker().RefusesClients() && !r.strayLed:
 		v.s.fail("serves a tree that differs at %s", short(v.applied.zxid))
 	}
 }

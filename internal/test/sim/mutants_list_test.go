@@ -33,7 +33,7 @@ var sessionMutants = []mutant{
 	}, aimAtBackupsBesideOlder, "takes the lead from the restore"},
 
 	{"write-after-end-b87bcaf", "request/pipeline", []string{
-		"!p.ended.has(w.Session)", "(BUG || !p.ended.has(w.Session))",
+		"!p.endedSessions.has(w.Session)", "(BUG || !p.endedSessions.has(w.Session))",
 	}, aimAtLocalExpiry, "after its end"},
 
 	{"abandoned-in-pause-d9348e2", "request/pipeline", []string{
@@ -87,7 +87,7 @@ var sessionMutants = []mutant{
 	}, aimAtLaggards, "the older of two handshakes"},
 
 	{"slow-disk-dropped-aae7e79", "consensus/zab", []string{
-		"f.p.election.send(f.server, f.p.election.current)", "if !BUG { f.p.election.send(f.server, f.p.election.current) }",
+		"ln.p.election.send(ln.server, ln.p.election.result)", "if !BUG { ln.p.election.send(ln.server, ln.p.election.result) }",
 	}, aimAtSlowTrees, "after the last fault"},
 
 	{"epoch-from-followers-dd8b6e0", "consensus/zab", []string{

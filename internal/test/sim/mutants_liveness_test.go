@@ -50,7 +50,7 @@ var livenessMutants = []mutant{
 	}, aimAtDrill("lease-of-one-e7dcb21"), "after its expiry"},
 
 	{"leases-of-e7dcb21-ignored", "request/pipeline", []string{
-		"&& contact.Heard >= contact.NoExpiryBefore {", "&& (BUG || contact.Heard >= contact.NoExpiryBefore) {",
+		"&& contact.LeaderValidAt >= contact.NoExpiryBefore {", "&& (BUG || contact.LeaderValidAt >= contact.NoExpiryBefore) {",
 	}, aimAtDrill("lease-of-two-e7dcb21"), "after its expiry"},
 
 	{"silent-leader-stops-writes", "consensus/liveness", []string{
@@ -98,7 +98,7 @@ var livenessMutants = []mutant{
 	}, aimAtDrill("elected-disk-hangs"), "for another leader"},
 
 	{"paused-winner-stops-all", "consensus/zab", []string{
-		"if f.giveUp() {", "if !BUG && f.giveUp() {",
+		"if ln.giveUp() {", "if !BUG && ln.giveUp() {",
 	}, aimAtDrill("elected-and-paused"), "for another leader"},
 
 	{"elected-alone-waits", "consensus/zab", []string{

@@ -92,7 +92,7 @@ var memberMutants = []mutant{
 	}, aimAtEditedList("to-one-and-back", false), "without"},
 
 	{"demoted-voter-still-counts", "consensus/zab", []string{
-		"case e.observes(from):", "case !BUG && e.observes(from):",
+		"case e.runsAsObserver(from):", "case !BUG && e.runsAsObserver(from):",
 		"{ return f.observer && l.p.hasStaticList() }", "{ return !BUG && f.observer && l.p.hasStaticList() }",
 	}, aimAtEditedList("demotion", false), "the runbook is stuck"},
 

@@ -8,7 +8,7 @@ import "time"
 // simulator must catch each by its outcome, so any failure counts.
 var zabMutants = []mutant{
 	{"ack-before-flush", "consensus/zab", []string{
-		"f.unacked[n] <= f.p.durable {", "(BUG || f.unacked[n] <= f.p.durable) {",
+		"ln.unacked[n] <= ln.p.durable {", "(BUG || ln.unacked[n] <= ln.p.durable) {",
 		"return int64(p.durable)", "if BUG { return int64(p.last) }\nreturn int64(p.durable)",
 	}, aimAtLogs, ""},
 
@@ -22,22 +22,22 @@ var zabMutants = []mutant{
 
 	// NEWLEADER is acknowledged before the history is logged.
 	{"ZOOKEEPER-3911", "consensus/zab", []string{
-		"	if err := f.logBuffered(f.bufferedCommitted);", "if BUG { return nil }\nif err := f.logBuffered(f.bufferedCommitted);",
+		"	if err := ln.logBuffered(ln.bufferedCommitted);", "if BUG { return nil }\nif err := ln.logBuffered(ln.bufferedCommitted);",
 	}, aimAtCrashes, ""},
 
 	{"ZOOKEEPER-4394", "consensus/zab", []string{
-		"return f.commitBuffered(pkt.Zxid) //", "if BUG && f.state != receivingHistory { return nil }\nreturn f.commitBuffered(pkt.Zxid) //",
+		"return ln.commitBuffered(pkt.Zxid) //", "if BUG && ln.state != receivingHistory { return nil }\nreturn ln.commitBuffered(pkt.Zxid) //",
 	}, aimAtLastCommits, ""},
 
 	// currentEpoch is saved before the history.
 	{"ZOOKEEPER-4643", "consensus/zab", []string{
-		"	if err := f.saveUnderLineage();", "if BUG && !f.snap { f.p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, nil) }\nif err := f.saveUnderLineage();",
+		"	if err := ln.saveUnderLineage();", "if BUG && !ln.snap { ln.p.disk(DiskOp{CurrentEpoch: new(ln.epoch)}, 0, nil) }\nif err := ln.saveUnderLineage();",
 	}, aimAtCrashes, ""},
 
 	// NEWLEADER is acknowledged before the history is flushed.
 	{"ZOOKEEPER-4646", "consensus/zab", []string{
-		"p.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, f.ackNewLeader)",
-		"ack := f.ackNewLeader\nif BUG && f.via != \"SNAP\" { ack(); ack = nil }\np.disk(DiskOp{CurrentEpoch: new(f.epoch)}, 0, ack)",
+		"p.disk(DiskOp{CurrentEpoch: new(ln.epoch)}, 0, ln.ackNewLeader)",
+		"ack := ln.ackNewLeader\nif BUG && ln.syncKind != \"SNAP\" { ack(); ack = nil }\np.disk(DiskOp{CurrentEpoch: new(ln.epoch)}, 0, ack)",
 	}, aimAtCrashes, ""},
 
 	{"ZOOKEEPER-4712", "consensus/zab", []string{
@@ -49,7 +49,7 @@ var zabMutants = []mutant{
 		"type window struct {", "type window struct {\nunseen proto.Zxid",
 		"if e.Zxid <= last {", "if e.Zxid <= max(last, w.unseen) {",
 		"e.Zxid.Epoch() == last.Epoch() {", "e.Zxid.Epoch() == last.Epoch() && w.unseen == 0 {",
-		"	f.state = serving\n", "f.state = serving\nif BUG { p.window.unseen = p.last }\n",
+		"	ln.state = serving\n", "ln.state = serving\nif BUG { p.window.unseen = p.last }\n",
 	}, aimAtLateness, ""},
 }
 

@@ -303,7 +303,7 @@ func (s *server) execute(o *zab.Out) {
 		s.service.contact(*o.Lease)
 	}
 	if o.Guard != nil {
-		s.service.pipe.DigestChecker().Guard(*o.Guard)
+		s.service.pipe.DigestChecker().SetRefuseOnMismatch(*o.Guard)
 	}
 	if o.Became != nil {
 		s.became(*o.Became)

@@ -93,7 +93,7 @@ func (s *server) startService(at *moment) {
 	})
 	v.reader = v.pipe.NewReader(nil)
 	if s.disk.digestStatus.Differs {
-		v.pipe.DigestChecker().Distrust()
+		v.pipe.DigestChecker().AssumeMismatch()
 	}
 	v.pipe.StartEnsemble()
 	v.pipe.Leases().Set(pipeline.LeaderContact{})
@@ -204,7 +204,7 @@ func (v *service) became(st zab.Status, ends, begins bool) {
 		v.readOnly = false
 		v.queuedPauses++
 		v.enter(paused, func() {
-			v.pipe.Pause()
+			v.pipe.Suspend()
 			v.queuedPauses--
 		})
 	}
@@ -237,11 +237,11 @@ func (v *service) contact(c zab.Lease) {
 	}
 	v.expiry.noteLease(c, v.s)
 	k := pipeline.LeaderContact{
-		Heard: v.clock(c.Heard), Leads: c.Leads, Paused: c.Paused, Unsettled: c.Unsettled, NoExpiryBefore: v.clock(c.NoExpiryBefore), Since: v.clock(c.Since), Received: v.clock(c.Received),
-		VouchedSince: v.clock(c.VouchedSince), Vouched: v.clock(c.Vouched), Respite: zab.Respite * v.s.r.set.tick, Away: c.Away,
+		LeaderValidAt: v.clock(c.Heard), LeadingEpoch: c.Leads, TotalPause: c.Paused, UndecidedSpan: c.Unsettled, NoExpiryBefore: v.clock(c.NoExpiryBefore), ReportsAckedFrom: v.clock(c.Since), ReportsAckedUpTo: v.clock(c.Received),
+		PauseStart: v.clock(c.VouchedSince), PauseEnd: v.clock(c.Vouched), GracePeriod: zab.Respite * v.s.r.set.tick, ClientsShouldMove: c.Away,
 	}
 	if v.s.renewsRespites() && c.Leads == 0 {
-		k.Respite = forever // so only the session's timeout bounds what each pause adds
+		k.GracePeriod = forever // so only the session's timeout bounds what each pause adds
 	}
 	v.pipe.Leases().Set(k)
 }

@@ -26,7 +26,7 @@ var siteMutants = []mutant{
 	}, aimAtLostSite, "after it has heard of its successor"},
 
 	{"replaced-server-keeps-its-clients", "request/pipeline", []string{
-		"	p.pause()\n	p.dropAll(why)\n", "p.pause()\nif BUG { return }\np.dropAll(why)\n",
+		"	p.suspend()\n	p.dropAll(why)\n", "p.suspend()\nif BUG { return }\np.dropAll(why)\n",
 	}, aimAtLostSite, "answers a client after it has heard"},
 
 	{"lost-servers-are-not-called", "consensus/zab", []string{
