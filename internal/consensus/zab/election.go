@@ -46,47 +46,50 @@ type electionOptions struct {
 //     It responds only once, so two servers cannot respond to each other forever.
 type election struct {
 	electionOptions
-
 	committedConfig, proposedConfig *quorum.Config // proposedConfig is nil unless it is newer
 	voters                          []int64        // of both memberships, sorted
 	config                          string         // committedConfig as text, for notifications
 
-	looking   bool
-	state     proto.PeerState // Looking with looking == false means that begin has not been called
-	result    vote            // the vote that won the last election
-	hasResult bool            // there is a result that decided has not returned yet
-	epoch     int64           // the epoch that the last elected leader reported; 0 if unknown
-	round     int64           // Apache's logicalclock: the round of this election, or of the last
+	// An election is running while looking is set. state is what notifications say. It is also Looking, with looking
+	// unset, while the peer waits for its disk before it calls begin.
+	looking bool
+	state   proto.PeerState
+	round   int64 // Apache's logicalclock: the round of this election, or of the last
 
-	initialVote  vote    // this server's initial vote
-	proposal     vote    // this server's current vote
-	roundVotes   ballots // the votes of this round
-	settledVotes ballots // the votes of settled servers, of any round
+	// This server's vote. It starts as initialVote, improves as proposal, and ends as result.
+	initialVote vote
+	proposal    vote
+	result      vote
+	hasResult   bool  // decided has not returned the result yet
+	epoch       int64 // the epoch that the elected leader reported; 0 if unknown
 
+	// The votes of other servers.
+	roundVotes        ballots                    // of this round, including this server's own
+	settledVotes      ballots                    // of servers that follow or lead, from any round
+	lost              map[int64]bool             // voters that have sent nothing since their connection was lost
+	nonVoterResponses map[int64]nonVoterResponse // the last response to each non-voter in this election
+
+	// Timers.
 	finalizing    bool // the proposal has a quorum, and the final wait is running
 	finalizingFor vote // the proposal for which that wait began
 	finalizeAt    time.Duration
 	resendAt      time.Duration
 	interval      time.Duration // until the next resend
 
-	hasOtherLineage func(sid int64) bool // the server has a different lineage
-	foreignLeaders  map[int64]bool       // the rejected servers that say that they lead
-	lacksAckedTxns  func(sid int64) bool // the candidate lacks transactions that this server may have acknowledged
-
-	serverListVetoes func(vote) bool      // a quorum of this server list is not enough for the candidate; see fixedList
+	// Extensions set these hooks. With the defaults, which report false, this is a plain election.
+	hasOtherLineage  func(sid int64) bool // the server's data belongs to another ensemble
+	lacksAckedTxns   func(sid int64) bool // the candidate lacks transactions that this server may have acknowledged
+	isFailedLeader   func(sid int64) bool // the server was an unresponsive leader, and is no candidate for now
+	runsAsObserver   func(sid int64) bool // the server is listed as a voter, but runs as an observer
 	echoesMessages   func(sid int64) bool // the server responds to every message, so it must get no response
+	serverListVetoes func(vote) bool      // the server list was edited, and its quorum is not enough; see fixedList
 
-	runsAsObserver func(sid int64) bool // the server is listed as a voter, but runs as an observer
+	foreignLeaders map[int64]bool // the servers of another lineage that say that they lead
+	splitRound     int64          // the last round in which a voter supported a failed leader, or 0; see retry
+	oracle         oracle         // may let one of two voters win alone (oracle.go)
+	wonAlone       bool           // the last election was won that way
 
-	oracle   oracle
-	wonAlone bool // the last election was won without the other of two voters
-
-	lost              map[int64]bool             // voters that have sent nothing since their connection was lost
-	isFailedLeader    func(sid int64) bool       // the server was an unresponsive leader, and is no candidate for now
-	nonVoterResponses map[int64]nonVoterResponse // the last response to each non-voter in this election
-	out               []Vote
-
-	splitRound int64 // the last round in which a voter supported an excluded server, or 0
+	out []Vote
 }
 
 func newElection(o electionOptions) *election {
@@ -143,7 +146,7 @@ func (e *election) tick(now time.Duration) {
 
 // retry handles a round that has not reached a quorum in time. It usually just resends the vote.
 //
-// A voter that supports an excluded server cannot withdraw its vote within the round. If that server is dead and the
+// A voter that supports a failed leader cannot withdraw its vote within the round. If that server is dead and the
 // quorum needs the voter, the round would never end, so retry begins a new one.
 func (e *election) retry(now time.Duration) {
 	interval := min(2*e.interval, e.maxResendInterval())

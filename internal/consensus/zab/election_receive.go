@@ -25,6 +25,7 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 	if b.state == proto.Leading && e.hasOtherLineage(from) {
 		e.foreignLeaders[from] = true
 	}
+	// The first case that matches applies.
 	switch {
 	case !e.isVoter(from):
 		if b.state == proto.Looking {
@@ -32,13 +33,14 @@ func (e *election) notified(now time.Duration, from int64, n proto.Notification)
 		}
 	case e.runsAsObserver(from):
 		e.handleObserver(now, from, b)
-	case !e.looking:
+	case !e.looking: // this server has a leader, and tells a looking sender about it
 		if b.state == proto.Looking {
 			e.respond(from, e.result)
 		}
 	case b.state == proto.Looking:
 		e.handleLooking(now, from, b)
 	case e.hasOtherLineage(b.leader), e.lacksAckedTxns(b.leader):
+		// The sender is settled on a leader that this server must not follow. Forget its earlier votes.
 		delete(e.roundVotes, from)
 		delete(e.settledVotes, from)
 	case b.state != proto.Observing && e.isVoter(b.leader) && !e.isFailedLeader(b.leader):
@@ -120,6 +122,7 @@ func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
 	}
 	old, known := e.roundVotes[from]
 	switch {
+	// Join the sender's round, with the better of its vote and this server's initial one.
 	case b.round != e.round:
 		e.round = b.round
 		clear(e.roundVotes)
@@ -128,8 +131,10 @@ func (e *election) handleLooking(now time.Duration, from int64, b ballot) {
 		} else {
 			e.propose(now, e.initialVote)
 		}
+	// Same round: adopt a better vote.
 	case e.beats(b.vote, e.proposal):
 		e.propose(now, b.vote)
+	// The sender's first vote in this round: it may have missed this server's.
 	case !known || old.state != proto.Looking:
 		e.send(from, e.proposal)
 	}
@@ -160,7 +165,7 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 		}
 	}
 	e.settledVotes[from] = b
-	if e.isEstablished(e.settledVotes, b) || e.leadsPair(from, b) {
+	if e.isEstablished(e.settledVotes, b) || e.leadsPair(from, b) { // of two voters, the leader's word is enough
 		e.round = b.round
 		e.decide(b.vote)
 		return
@@ -168,7 +173,8 @@ func (e *election) handleSettled(now time.Duration, from int64, b ballot) {
 	e.tally(now)
 }
 
-// isEstablished reports whether a quorum of the ballots matches b and the leader confirms it.
+// isEstablished reports whether b names an existing leader that this server can join: a quorum of the ballots matches
+// b, and that leader confirms it. (tally handles the other way to end an election, a quorum for the proposal.)
 func (e *election) isEstablished(bs ballots, b ballot) bool {
 	own := e.initialVote
 	own.round = e.round
@@ -178,7 +184,8 @@ func (e *election) isEstablished(bs ballots, b ballot) bool {
 	return e.matchingQuorum(bs, b) && bs.confirmed(b, e.sid, own)
 }
 
-// tally checks whether the proposal has a quorum, and if so decides or starts the final wait.
+// tally checks whether the proposal has a quorum, and if so decides or starts the final wait. With two voters, an
+// oracle can replace the quorum (alone).
 func (e *election) tally(now time.Duration) {
 	switch {
 	case !quorum.Reached(e.supports, e.committedConfig, e.proposedConfig) && !e.alone(now):
@@ -211,7 +218,8 @@ func (e *election) matchingQuorum(bs ballots, b ballot) bool {
 // is synchronised.
 func (e *election) supports(id int64) bool {
 	c, ok := e.roundVotes[id]
-	return ok && (c.vote == e.proposal || c.state != proto.Looking && c.leader == e.proposal.leader && e.proposalLeads())
+	hasSettledOnIt := c.state != proto.Looking && c.leader == e.proposal.leader && e.proposalLeads()
+	return ok && (c.vote == e.proposal || hasSettledOnIt)
 }
 
 // proposalLeads reports whether the proposed leader says that it leads.
@@ -231,7 +239,9 @@ func (e *election) canSkipWait() bool {
 	for _, id := range e.voters {
 		c := e.roundVotes[id]
 		follows := c.state == proto.Following && c.leader == leader
-		if !e.supports(id) && !follows && e.candidate(id) && (!e.lost[id] && !e.isFailedLeader(id) || id == leader) {
+		agrees := e.supports(id) || follows
+		isReachable := !e.lost[id] && !e.isFailedLeader(id)
+		if !agrees && e.candidate(id) && (isReachable || id == leader) {
 			return false
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // connection and timers, learner_sync.go has discovery and synchronisation, and learner_serve.go the broadcast stage.
 //
 // The leader sends its history, and then NEWLEADER. The learner makes the history durable, saves currentEpoch, and only
-// then acknowledges NEWLEADER. New proposals are buffered until UPTODATE. The tree does not change before UPTODATE,
+// then acknowledges NEWLEADER. New proposals are buffered until UPTODATE. No transaction is applied before UPTODATE,
 // except after a SNAP: then the history is applied to the tree at once, and saved as a snapshot.
 type learner struct {
 	p         *Peer
@@ -92,7 +92,7 @@ func (ln *learner) start() {
 	if ln.observer {
 		mustWait := true
 		if p.opt.MasterPort != 0 {
-			ln.server, mustWait = p.masters.next(p)
+			ln.server, mustWait = p.masters.next(p) // it waits once it has tried all masters
 		}
 		if mustWait {
 			wait = p.jitter(p.opt.DialDelay)
@@ -152,13 +152,14 @@ func (ln *learner) leave() {
 func (ln *learner) linkUp(id LinkID) {
 	p := ln.p
 	ln.link, ln.state, ln.lastHeard = id, sentInfo, p.now
+	// Extension: a server that has lost its data may have accepted a later epoch than it remembers (forgottenEpoch).
 	pkt := packet(proto.PacketFollowerInfo, epochZxid(max(p.acceptedEpoch, p.descent.forgottenEpoch(ln.leader))))
 	if ln.observer {
 		pkt.Type = proto.PacketObserverInfo
 	}
 	pkt.Data = jute.Marshal(&proto.LearnerInfo{ServerID: p.sid, Protocol: proto.QuorumProtocol,
 		ConfigVersion: p.versionFor(ln.server)})
-	p.send(id, p.descent.withCard(pkt))
+	p.send(id, p.descent.withCard(pkt)) // Extension: adds this server's lineage
 }
 
 // A connection that ends before the leader's first packet is treated as refused, because a proxy accepts connections
@@ -209,14 +210,14 @@ func (ln *learner) tick() {
 			return
 		}
 	}
-	if ln.giveUp() {
+	if ln.giveUp() { // the elected leader is not starting its epoch
 		return
 	}
 	if ln.p.now >= ln.lastHeard+ln.timeout() && ln.p.restoring == nil && !ln.p.detector.Health.Busy {
 		ln.p.look(fmt.Sprintf("no response from the leader for %s", ln.timeout()), "leader", ln.leader)
 		return
 	}
-	ln.ask()
+	ln.ask() // only for an observer that has not confirmed its leader
 	if ln.state == savingHistory {
 		ln.sendKeepalive()
 	}
@@ -242,7 +243,7 @@ func (ln *learner) wake() time.Duration {
 	if ln.state == savingHistory {
 		return min(ln.keepaliveAt, ln.lastHeard+ln.timeout())
 	}
-	if ln.state == serving && ln.doubts() {
+	if ln.state == serving && ln.doubts() { // see ask
 		return min(ln.askAt, ln.lastHeard+ln.timeout())
 	}
 	return ln.lastHeard + ln.timeout()
@@ -275,7 +276,7 @@ func (ln *learner) process(packets []Packet) {
 	}
 	ln.sendAcks()
 	if p.master != nil {
-		p.master.settle()
+		p.master.settle() // relays the batch to this follower's observers
 	}
 	ln.startServing()
 }
@@ -289,7 +290,7 @@ func (ln *learner) handlePacket(pkt *Packet) error {
 			ln.p.master.ping()
 		}
 		return nil
-	case pkt.Type == packetLineage:
+	case pkt.Type == packetLineage: // Extension: the leader's lineage (cluster ID)
 		return ln.named(pkt)
 	case ln.state == sentInfo:
 		return ln.handleLeaderInfo(pkt)

@@ -12,7 +12,8 @@ import (
 // address still leads to where it listens.
 func (l *leader) keeps(c *quorum.Config) bool {
 	was, now := l.addrs(c)
-	return c.IsVoter(l.p.sid) && (l.sameAddressVersion != 0 && l.sameAddressVersion == c.Version || sameQuorumPorts(was, now, quorum.SameHost))
+	return c.IsVoter(l.p.sid) &&
+		(l.sameAddressVersion != 0 && l.sameAddressVersion == c.Version || sameQuorumPorts(was, now, quorum.SameHost))
 }
 
 // addrs returns this server's addresses in the committed membership and in c.

@@ -18,66 +18,75 @@ import (
 // pending ones. Pending transactions survive an election, and the next leader commits or truncates them. A transaction
 // is applied as soon as a quorum has logged it, even if this server's own disk is behind.
 //
-// The Zab roles are in election, leader and learner. The fields descent, succession, list, managed, digest, renewal and
-// detector are extensions (docs/internals/consensus.md#components).
+// Plain Zab is in election, leader and learner. They share these helpers:
+//
+//	look      leaves the current role, and enters LOOKING (role.go)
+//	became    reports a new role or stage to the driver (role.go)
+//	append    adds transactions to the history, and queues them for the log (history.go)
+//	disk      queues a disk operation, with a callback for when it is durable (history.go)
+//	restore   has the driver truncate the log or load a tree, with a callback (restore.go)
 type Peer struct {
 	opt Options
-	sid int64
+	sid int64 // this server's id
 	now time.Duration
 	out Out
 
 	started time.Duration // the time of the first step
 
-	committedConfig, proposedConfig *quorum.Config // proposedConfig is nil unless it is newer
+	// Membership and epochs.
+	committedConfig, proposedConfig *quorum.Config    // proposedConfig is nil unless it is newer
+	self                            quorum.Member     // this server's entry, as others know it; see learnName
+	remotes                         map[int64]*remote // what is known about other servers, by server id
+	acceptedEpoch, currentEpoch     int64             // as in Zab; saving them may still be in progress
+	peerAcceptedEpoch               int64             // the latest epoch that another voter has accepted
+	epoch                           int64             // the epoch agreed with the current leader
 
-	acceptedEpoch, currentEpoch int64 // as in Zab; saving them may still be in progress
-	peerAcceptedEpoch           int64 // the latest epoch that another voter is known to have accepted
-	refusedTruncation           refusedTruncation
-	remotes                     map[int64]*remote // what is known about other servers, by server id
-	warned                      map[string]bool   // see warnOnce
-	self                        quorum.Member     // this server's membership entry, as others know it; see learnName
-	descent                     descentCheck
-	succession                  succession
-	lineageStatus               LineageStatus // the value last reported in Out
-
+	// The history.
 	last          proto.Zxid // the last transaction that is logged or queued for the log
 	logged        proto.Zxid // like last, but without the transactions that are only in memory (see volatile)
-	durable       proto.Zxid // the last transaction that would survive a crash
+	durable       proto.Zxid // the last transaction that is on disk; equal to last while volatile is set
 	lastCommitted proto.Zxid // the commit index: everything up to it has been passed to Out.Commit
 	pending       []Entry    // uncommitted transactions: lastCommitted < zxid <= last
+	window        window     // recent committed transactions, for a DIFF
 	fuzzyUpTo     proto.Zxid // the tree may contain parts of transactions up to here; see learner.startServing
-	window        window
+	treeDirty     bool       // the tree was loaded from a SNAP that is not on disk yet
+	volatile      bool       // an observer with Options.NoLog has transactions that are only in memory
 
-	// treeDirty means that the tree was loaded from a SNAP that is not on disk yet.
-	treeDirty bool
-
+	// The disk.
 	opsIssued, opsDone uint64       // number of disk operations issued and completed
 	diskWaiters        []diskWaiter // in the order of their operations
-	restoring          *restoring
-	renewal            renewal
-	digest             *digestCheck
-	managed            *managedMembers // nil unless State.Managed is set
-	list               fixedList
+	restoring          *restoring   // set until the driver has finished an Out.Restore
+	refusedTruncation  refusedTruncation
 
+	// The role. At most one of lead and learn is set.
 	role         proto.PeerState
 	stage        Stage
-	awaitingDisk bool // LOOKING, but not voting until the disk operations are done; see settle
+	tookRole     time.Duration // when the role began
 	election     *election
 	lead         *leader
 	learn        *learner
-	master       *master // set in addition to learn on a follower that serves observers
-	masters      masters
+	awaitingDisk bool          // LOOKING, but not voting until the disk operations are done; see Peer.settle
 	lookAt       time.Duration // the next election begins no earlier than this
 	staleLeaders int           // consecutive elections whose winner was behind this server
-	volatile     bool          // with Options.NoLog: the tree and history are ahead of the disk
-	heir         int64         // in a leadership transfer, the server that this one votes for; otherwise 0
+	heir         int64         // in a leadership transfer, the successor that this server votes for; otherwise 0
 	heirEnds     time.Duration // when that vote is withdrawn
 	appointed    *vote         // the leader that a reconfig has named, to be followed without an election
-	epoch        int64         // the epoch agreed with the current leader
-	tookRole     time.Duration
 
-	keeperLacking string // why Keeper's operations are not offered, as last logged
-	detector      failureDetector
+	// Extensions (docs/internals/consensus.md#components).
+	master     *master         // the observers of this follower, if it is an observer master
+	masters    masters         // on an observer, which observer master to dial next
+	detector   failureDetector // heartbeats, leases and quick failover
+	descent    descentCheck    // keeps servers of different lineages (cluster IDs) apart
+	succession succession      // recovery after losing the quorum for good
+	list       fixedList       // keeps edited static server lists from forming two quorums
+	managed    *managedMembers // reconfigs towards a configured list; nil unless State.Managed is set
+	digest     *digestCheck    // acts on digest mismatches
+	renewal    renewal         // restores a backup into the running ensemble
+
+	// What was last reported, to avoid repeating it.
+	warned        map[string]bool // see warnOnce
+	lineageStatus LineageStatus
+	keeperLacking string // why Keeper's operations are not offered
 }
 
 // refusedTruncation identifies the leader and epoch of a TRUNC that this server could not perform. It then asks for a
@@ -148,7 +157,7 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	case Tick:
 	case Health:
 		p.detector.setHealth(ev)
-	case Notified:
+	case Notified: // an election message
 		p.notified(ev)
 	case Reachable:
 		if !ev.Up {
@@ -163,25 +172,25 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 	case Received:
 		p.renewal.received(ev.Link, p.now)
 		p.received(ev)
-	case Takes:
+	case Takes: // a learner is still receiving a snapshot or a log
 		if p.lead != nil {
 			p.lead.extendForTransfer(ev)
 		} else if p.master != nil {
 			p.master.recordHeard(ev.Link)
 		}
-	case Saved:
+	case Saved: // disk operations have become durable
 		p.save(ev.Ops)
-	case Restored:
+	case Restored: // Out.Restore is done
 		p.wasRestored(ev)
-	case Probed:
+	case Probed: // the result of Out.Probe: what the log has for a learner's DIFF
 		if p.lead != nil {
 			p.lead.probed(ev)
 		} else if p.master != nil {
 			p.master.probed(ev)
 		}
-	case LookedUp:
+	case LookedUp: // the result of Out.Lookup, for comparing lineages
 		p.descent.lookedUp(ev)
-	case Located:
+	case Located: // the result of Out.Locate: whether a reconfig moves this leader
 		if p.lead != nil {
 			p.lead.found(ev)
 		}
@@ -189,19 +198,19 @@ func (p *Peer) Step(now time.Duration, ev Event) *Out {
 		if p.lead != nil {
 			p.lead.propose(ev.Entries)
 		}
-	case Barrier:
+	case Barrier: // a sync
 		p.barrier(ev)
 	case Oracle:
 		p.election.oracle.answer(p.now, p.opt.sync(), ev.Yes)
-	case Replace:
+	case Replace: // an operator restores a backup
 		if p.lead != nil {
 			p.lead.replace(ev)
 		}
-	case Compared:
+	case Compared: // the result of a digest comparison
 		p.digest.compared(ev)
-	case Loading:
+	case Loading: // that restore is making progress
 		p.renewal.stallAt = p.now + p.opt.sync()
-	case HandOver:
+	case HandOver: // a leadership transfer
 		if p.lead != nil {
 			p.lead.handOver(ev)
 		}
@@ -344,7 +353,7 @@ func (p *Peer) send(link LinkID, packets ...Packet) {
 
 func (p *Peer) close(link LinkID, why string) { p.out.Close = append(p.out.Close, Closing{link, why}) }
 
-// logLine adds a line to the operator's log.
+// logLine adds a line to the operator's log: a warning if warn is set, and otherwise information.
 func (p *Peer) logLine(warn bool, text string, args ...any) {
 	p.out.Log = append(p.out.Log, Line{warn, text, args})
 }

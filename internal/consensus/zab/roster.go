@@ -40,14 +40,14 @@ type learnerLink struct {
 	probing          bool       // waiting for Probed, to choose between DIFF and SNAP
 	bySnapshot       bool       // it is or was synchronised by SNAP
 	forward          bool       // it gets new proposals and commits
-	sentUpTo         proto.Zxid // the last transaction sent
+	sentUpTo         proto.Zxid // the last transaction sent in any way, including the history
 	acked            proto.Zxid // it has logged everything up to here
 
 	lastHeard        time.Duration
 	deadline         time.Duration // it counts as alive until then
 	awaitedAck       proto.Zxid    // the proposal whose ACK is being timed, or 0
 	awaitedSince     time.Duration // when that timing began
-	lastProposalSent proto.Zxid    // the last proposal sent
+	lastProposalSent proto.Zxid    // the last transaction sent that needs an ACK
 
 	pulse
 }
@@ -197,8 +197,8 @@ func (r *roster) sendLeaderInfo(f *learnerLink, epoch int64) {
 	r.p.send(f.link, pkt)
 }
 
-// readAckEpoch reads a learner's ACKEPOCH, and advances its stage. current is its currentEpoch, or -1 if it had already
-// accepted the epoch or keeps no log. why is set if the packet is invalid.
+// readAckEpoch reads a learner's ACKEPOCH, and advances its stage. current is its currentEpoch, or epochNotCounted. why
+// is set if the packet is invalid.
 func (f *learnerLink) readAckEpoch(pkt *Packet) (current int64, why string) {
 	if pkt.Type != proto.PacketAckEpoch || len(pkt.Data) < 4 {
 		return 0, fmt.Sprintf("it sent a packet of type %d instead of ACKEPOCH", pkt.Type)

@@ -30,7 +30,7 @@ type inputBudget struct {
 	long  limiter.Budget // other frames, except that each rate limit has its own budget
 	ahead atomic.Int64   // bytes that throttled connections have read ahead
 
-	keeperReads limiter.Budget // Keeper's multiReads above Options.MaxRequest; sized by keeperReadShares
+	keeperReads limiter.Budget // Keeper's multiReads above Options.MaxRequest; in addition to the shares
 }
 
 const (
@@ -72,7 +72,8 @@ func (c *Client) InputIsTight() bool {
 	return input.common.Load() > input.share.Load()
 }
 
-// SetPartialBytes records that the connection buffers n bytes of a frame that has no claim. The client's reader calls it.
+// SetPartialBytes records that the connection buffers n bytes of a frame that has no claim. The client's reader calls
+// it.
 func (c *Client) SetPartialBytes(n int) {
 	partial := &c.admission.input.partial
 	bytes := int64(n - n%FreeInput) // round down, so that short requests do not touch the shared counter
@@ -90,7 +91,8 @@ func (r *queuedRequest) commonCost() int64 {
 	return frameCost * int64(len(r.body))
 }
 
-// claimFrame returns the claim for a frame of n bytes that begins with start, or nil if the client may not send it.
+// claimFrame chooses the budget for a frame of n bytes that begins with start, and returns an unfilled claim on it. It
+// returns nil if the frame is too long for this client.
 func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	srv, input := c.srv, &c.srv.admission.input
 	if n > srv.opt.MaxRequest {
@@ -103,6 +105,7 @@ func (c *Client) claimFrame(start []byte, n int) *limiter.Claim {
 	op := opOf(start)
 	req := request{op: op, operation: lookupKeeper(op), body: start[headerLen:]}
 	cost, share := frameCost*int64(n), input.share.Load()
+	// A frame that a rate limit will delay uses the budget of that limit. The limits divide one share equally.
 	ruleBudget, ruleCount := req.newTicket(c.admission.rules.Match(), srv.opt.MaxRecord).Budget()
 	switch {
 	case ruleBudget != nil:
@@ -169,6 +172,7 @@ func (c *Client) SetReadAhead(n int) (room int) {
 	mine := int64(n)
 	all := input.ahead.Add(mine - c.admission.input.ahead.Swap(mine))
 	share := input.share.Load()
+	// Stay within the share, and leave at least half of it to other clients.
 	allowed := min(share-all, share/2-mine, maxReadAhead-mine)
 	return int(max(allowed, FreeInput-mine, 0))
 }

@@ -19,8 +19,8 @@ import (
 // RuleUsage returns the counters of the current rules.
 func (s *shared) RuleUsage() []usage.RuleCounts { return s.admission.rules.Usage() }
 
-// LooksMistyped reports whether a rule is probably mistyped: it names a znode that does not exist, or an identity that no
-// connection to this server has. A rule that allows no connections is expected to match none.
+// LooksMistyped reports whether a rule is probably mistyped: it names a znode that does not exist, or an identity that
+// no connection to this server has. A rule that allows no connections is expected to match none.
 func (s *shared) LooksMistyped(rule limit.Rule) bool {
 	if rule.Who.Scheme != limit.Path {
 		identified := func(c *Client) bool { return rule.Identifies(c.IDs()) }
@@ -40,6 +40,8 @@ func (p *Pipeline) checkConnectionRules(c *Client) (why string) {
 	if p.opt.ACL.HasSuperLogin() { // the client may still authenticate as the super user, who is exempt
 		ids = nil
 	}
+	// If evict has rejected this session before, the limit applies again without waiting for the client to
+	// authenticate.
 	var earlierRefusal limiter.Refusal
 	if s := p.sessions.Get(c.connectRequest.SessionID); s != nil {
 		earlierRefusal, _ = s.Refused.Load().(limiter.Refusal)

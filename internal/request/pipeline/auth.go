@@ -19,7 +19,6 @@ import (
 //
 // Auth and SASL packets bypass the request queue. Their responses may overtake those of earlier requests, and only
 // later requests get the new identities.
-
 func (c *Client) auth(req *request) (ok bool, why string) {
 	var a proto.Auth
 	if err := jute.Unmarshal(req.body, &a); err != nil {

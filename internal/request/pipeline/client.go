@@ -20,26 +20,27 @@ import (
 //
 // # Ending a connection
 //
-// Three flags stop three kinds of work. reader.gone stops reading requests, revoked stops submitting writes, and
-// detached stops building responses. Every method below also closes the link once the queued responses are written.
+// Three flags stop three kinds of work: reader.gone stops reading requests, revoked stops submitting writes, and
+// detached stops building responses. To choose a method, ask what must happen to the requests that are already queued.
+// Each method also closes the link, once the queued responses are written.
 //
-//	method             sets            queued requests       caller     use it when
-//	Disconnect         nothing         still run             any        an operator closes the connection
-//	Reader.disconnect  gone            still run             reader     the current request is rejected
-//	revoke             revoked         still run             any        the session has ended or moved
-//	evict              revoked         still run             any        a connection limit rejects the client
-//	abort              revoked         run, get no response  any        a request will get no response
-//	drop               revoked         are removed           holds mu   as abort, and none may be sent again
-//	refuse             gone, detached  (none yet)            see there  a waiting handshake fails
+//	queued requests              method             sets            caller
+//	run and get responses        Disconnect         nothing         anyone, for an operator
+//	                             Reader.disconnect  gone            the reader, to reject a request
+//	                             revoke             revoked         anyone, if the session has ended or moved
+//	                             evict              revoked         anyone, for a connection limit
+//	run, but get no response     abort              revoked         anyone, if one response cannot be sent
+//	are removed, and not resent  drop               revoked         the holder of Pipeline.mu
+//	do not exist yet             refuse             gone, detached  the owner of a waiting handshake
 //
-// Here mu is Pipeline.mu. However a connection ends, package conn finally calls Pipeline.Detach, which sets detached
-// and discards the unwritten responses.
+// However a connection ends, package conn finally calls Pipeline.Detach, which sets detached and discards the unwritten
+// responses.
 type Client struct {
 	Peer   string // address for logs and cons
 	PeerIP string
 	Since  time.Time
 
-	srv     *shared
+	srv     *shared // the server's Pipeline, without the fields that need Pipeline.mu
 	link    Link
 	number  uint32 // counts connections; also selects a shard of the tree's lock
 	watches watch.Set
@@ -75,7 +76,7 @@ type readerState struct {
 	gone         bool // no more frames are served
 	wroteLarge   bool // its last write was larger than WritingMax
 	sentRequest  bool // it has sent a request other than a ping
-	isClickHouse bool // it is ClickHouse: its multiReads use Keeper's encoding
+	isClickHouse bool // its multiReads use Keeper's encoding; see selectKeeperOp
 	keepalive    keepaliveState
 	login        login
 }

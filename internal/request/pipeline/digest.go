@@ -14,34 +14,46 @@ import (
 	"paddock/proto"
 )
 
-// DigestChecker compares the tree's digest with the one that the leader put into each transaction
-// (docs/protocol/storage.md#tree-digest). Any goroutine may call its exported methods.
+// DigestChecker compares the tree's digest with the leader's (docs/protocol/storage.md#tree-digest). It does so after
+// every transaction that carries a digest (applied), and when a learner's term begins (beginRole). Any goroutine may
+// call its exported methods.
 //
-// A learner refuses clients while its latest comparison is a mismatch (docs/internals/consensus.md#digest-mismatches).
-// A tree loaded from a fuzzy snapshot differs while it catches up, but is exact by the time the role begins.
+// A mismatch has two independent effects:
+//
+//   - It sets mismatch, until a later comparison succeeds. A learner refuses clients meanwhile, and
+//     Pipeline.EnforceDigest tells the driver (docs/internals/consensus.md#digest-mismatches).
+//   - It alerts the operator, with a metric and a log line. Alerts are skipped while a tree from a fuzzy
+//     snapshot catches up, because it is expected to differ then.
 type DigestChecker struct {
+	// Immutable.
 	enabled    bool // Options.Digest
 	logger     *slog.Logger
 	mismatches *atomic.Int64
 
-	refuseOnMismatch, leads atomic.Bool            // see Guard; whether this server leads
-	mismatch                atomic.Bool            // the last comparison failed, even if that was tolerated
-	expected                atomic.Pointer[Digest] // see Expect
+	// RefusesClients combines these three.
+	mismatch         atomic.Bool // the last comparison failed
+	refuseOnMismatch atomic.Bool
+	leads            atomic.Bool // this server is the leader, whose tree is the reference
 
-	// The applier owns these.
-	tree           Digest     // the tree's current zxid and digest
-	unchangedSince proto.Zxid // last transaction that was not an error transaction
+	expected atomic.Pointer[Digest] // the leader's digest from UPTODATE; see Expect
+
+	// The applier owns these. In zxid order, comparedAt and unchangedSince are at most tree.Zxid.
+	tree           Digest     // the last applied zxid, and the tree's digest
 	comparedAt     proto.Zxid // zxid of the last comparison
+	unchangedSince proto.Zxid // only error transactions have followed this one
 	checkedAtStart bool       // beginRole could compare the tree, or this server leads
-	alertsToSkip   int        // mismatches still to be ignored because the snapshot was fuzzy
-	logged         bool       // the current mismatch has been logged
 
+	// The applier owns these too. They affect only the alerts and history.
+	alertsToSkip int  // above 0 while the tree may still be fuzzy
+	logged       bool // the current mismatch has been logged
+
+	// publish copies the applier's fields here, as one consistent set for other goroutines.
 	mu                  sync.Mutex
-	publishedTree       Digest     // copy of last
-	publishedIsExact    bool       // the tree contains no part of a later transaction
-	history             []Digest   // see Recorded
-	publishedComparedAt proto.Zxid // copy of comparedAt
-	publishedMismatch   bool       // copy of mismatch, as of publishedComparedAt
+	publishedTree       Digest
+	publishedComparedAt proto.Zxid
+	publishedMismatch   bool
+	publishedIsExact    bool     // the tree contained no part of a transaction after publishedTree.Zxid
+	history             []Digest // see Recorded
 }
 
 // Digest is the tree's digest after a transaction.
@@ -53,20 +65,25 @@ type Digest struct {
 // DigestResult says whether the tree matches that of the leader of Epoch.
 type DigestResult struct {
 	Epoch   int64
-	Zxid    proto.Zxid // last verified; -1 if nothing was compared under this leader, so Differs is from earlier
+	Zxid    proto.Zxid // up to where Differs holds, or notCompared
 	Differs bool
 }
 
+// notCompared means that nothing was compared under this leader yet, so Differs is from an earlier epoch.
+const notCompared proto.Zxid = -1
+
+func (m DigestResult) isCompared() bool { return m.Zxid > notCompared }
+
 // Changed reports whether m differs from was in more than the progress of Zxid.
 func (m DigestResult) Changed(was DigestResult) bool {
-	return m.Differs != was.Differs || m.Zxid < 0 != (was.Zxid < 0)
+	return m.Differs != was.Differs || m.isCompared() != was.isCompared()
 }
 
 const (
 	// Apache ZooKeeper records digests at the same zxids, so an operator can compare all members.
 	digestEvery, digestsKept = 128, 1024
 
-	alertsSkippedWhenFuzzy = 1 << 17 // transactions
+	alertsSkippedWhenFuzzy = 1 << 17 // at most; they end at the first match
 
 	// digestPrefix marks the digest in the data of an UPTODATE packet (docs/protocol/quorum.md#packet-types).
 	digestPrefix = "digest"
@@ -153,7 +170,8 @@ func (dc *DigestChecker) publish(fuzzyUpTo proto.Zxid) {
 	dc.publishedMismatch = dc.mismatch.Load()
 }
 
-// applied compares got, the tree's digest after t, with the digest in t.
+// applied takes got, the digest of the tree after t. If t carries the digest that the leader predicted, it compares the
+// two: first for the alert, and at the end for the mismatch flag.
 func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 	hasDigest := t.Digest.Version == proto.DigestVersion
 	if hasDigest {
@@ -174,12 +192,14 @@ func (dc *DigestChecker) applied(got uint64, t *proto.Txn) {
 		return
 	}
 	dc.comparedAt = t.Zxid
-	if wrong := got != t.Digest.Tree; wrong != dc.mismatch.Load() {
+	wrong := got != t.Digest.Tree
+	if wrong != dc.mismatch.Load() { // a store costs more than a load
 		dc.mismatch.Store(wrong)
 	}
 }
 
-// alertOnMismatch counts a mismatch, and logs the first one since the digests last agreed.
+// alertOnMismatch counts a mismatch, and logs the first one since the digests last agreed. The first agreement also
+// shows that a fuzzy tree has caught up.
 func (dc *DigestChecker) alertOnMismatch(got uint64, t *proto.Txn) {
 	switch {
 	case got == t.Digest.Tree:
@@ -216,7 +236,8 @@ func (dc *DigestChecker) beginRole(next role, fuzzyUpTo proto.Zxid) {
 	_, learns := next.(*learner)
 	dc.leads.Store(leads)
 	want := dc.expected.Load()
-	// The leader's zxid may lag behind by some error transactions, which change nothing. Accept that, or a corrupt tree
+	// The digests are comparable if this tree has not changed since the leader's zxid, and is not fuzzy there. That
+	// zxid may lag behind by some error transactions, which change nothing. Without a comparison here, a corrupt tree
 	// would serve clients until the next write.
 	sameTree := want != nil && dc.unchangedSince <= want.Zxid && want.Zxid <= dc.tree.Zxid && fuzzyUpTo <= want.Zxid
 	dc.checkedAtStart = leads || (learns && sameTree)
@@ -238,7 +259,7 @@ func (dc *DigestChecker) result(epoch proto.Zxid) DigestResult {
 	// server could never confirm the leader's digest to a learner that compared at the later one.
 	got := DigestResult{int64(epoch.Epoch()), dc.tree.Zxid, dc.mismatch.Load()}
 	if !dc.checkedAtStart && dc.comparedAt < epoch {
-		got.Zxid = -1
+		got.Zxid = notCompared
 	}
 	return got
 }

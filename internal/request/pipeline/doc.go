@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pipeline takes each client request from its frame to its response. Responses leave in request order, and a
-// read waits only for earlier writes of its own session. docs/internals/architecture.md lists the steps of a read and
-// a write, and the lock order.
+// Package pipeline takes each client request from its frame to its response. Responses leave in request order,
+// except those to pings and authentication. A read never waits for another session's writes to commit.
+// docs/internals/architecture.md lists the steps of a read and a write, and the lock order.
 //
 // # Terms
 //
 //   - A reader is the goroutine that is serving a connection's frames.
-//   - The applier is the one goroutine that calls Commit, and so changes the tree.
+//   - The applier is the one goroutine that calls Commit, and so changes the tree. In an ensemble it also changes
+//     the role, and on the leader it prepares the writes that learners forward.
 //   - A learner is a follower or an observer.
 //   - The driver is package ensemble. It runs package zab, and connects it to this package (interfaces.go).
 //   - To prepare a write is to validate it and turn it into a transaction with a zxid. Only the leader does that.

@@ -13,12 +13,13 @@ import (
 	"paddock/proto"
 )
 
-// A txnApplier applies the transaction of one kind of write, and encodes the response.
+// A txnApplier has the code that applies one kind of write and encodes its response. It is a stateless value in the
+// dispatch table (ops.go), which the applier goroutine calls.
 type txnApplier interface {
 	// matches reports whether the leader could have turned the write s into t.
 	matches(s *prepare.Step, t *proto.Txn) bool
-	// execute applies t to the tree and appends the response body to out. asked is the write that produced t. prepared
-	// has the preparer's cached lookups: it is asked if this server prepared t, and otherwise empty.
+	// execute applies t to the tree and appends the response body to out. write is the request that produced t.
+	// prepared is the same Step if this server prepared t, and otherwise preparedElsewhere.
 	execute(w tree.Writer, t *proto.Txn, write, prepared *prepare.Step, out []byte) ([]byte, proto.Code)
 }
 
@@ -46,6 +47,7 @@ func (f singleApplier) execute(w tree.Writer, t *proto.Txn, _, prepared *prepare
 	return f(out, w.View(), t.Body, w.ApplyFound(t, proto.SubTxn{Type: t.Type, Body: t.Body}, prepared.Found)), proto.OK
 }
 
+// emptyBody is for a write whose response is only a header.
 var emptyBody singleApplier = func(out []byte, _ tree.View, _ jute.Record, _ tree.Ref) []byte { return out }
 
 func appendPath(out []byte, _ tree.View, body jute.Record, _ tree.Ref) []byte {
@@ -81,9 +83,12 @@ type multiApplier struct{}
 
 func (multiApplier) matches(s *prepare.Step, t *proto.Txn) bool {
 	m, ok := t.Body.(*proto.MultiTxn)
+	// In a standard or a failed multi, each step has become exactly one operation.
 	if !ok || !s.Keeper || m.Failed() {
 		return ok && len(m.Ops) == len(s.Steps)
 	}
+	// One of Keeper's steps may become several operations. Effect splits off those of one step, or returns none if they
+	// do not fit it. All steps must fit, and no operation may be left over.
 	stepOps, rest := m.Ops, m.Ops
 	for i := 0; i < len(s.Steps) && len(stepOps) > 0; i++ {
 		stepOps, rest = s.Steps[i].Effect(rest)
@@ -106,6 +111,7 @@ func (multiApplier) execute(w tree.Writer, t *proto.Txn, write, prepared *prepar
 		if i < len(prepared.Steps) {
 			found = prepared.Steps[i].Found
 		}
+		// One of Keeper's steps takes as many operations as it has become. A standard step takes one.
 		if s := &write.Steps[i]; s.Keeper {
 			var stepOps []proto.SubTxn
 			stepOps, rest = s.Effect(rest)

@@ -14,7 +14,7 @@ type expiry struct {
 	p          *Pipeline
 	period     time.Duration
 	ran        time.Duration // when it last ran
-	totalPause time.Duration // LeaderContact.Paused at the last run
+	totalPause time.Duration // LeaderContact.TotalPause at the last run
 	dueMs      int64         // no session expires before this time
 }
 
@@ -27,6 +27,8 @@ func (p *Pipeline) startExpiry() (stop func()) {
 	})
 }
 
+// run first extends the session timeouts by any time in which clients could not be heard, and then expires the sessions
+// that are still overdue.
 func (e *expiry) run() {
 	p := e.p
 	// Read the contact before the role. A non-leader discards pauses, because a new leader restarts all timeouts. In
@@ -36,13 +38,14 @@ func (e *expiry) run() {
 	ownStall, leaderPause := e.ownStall(now), contact.TotalPause-e.totalPause
 	e.totalPause = contact.TotalPause
 
+	// Any other server, including a standalone one, only makes up for stalls of its own process.
 	if _, leads := role.(*leader); !leads || !p.leases.enabled.Load() {
 		e.addPause(now, ownStall, 2*p.opt.Tick)
 		e.expire(role, now)
 		return
 	}
-	// contact.Paused already includes stalls of this process. Expire as of Heard, not now, because the learners' later
-	// session reports may not have arrived.
+	// An ensemble's leader uses its pauses, which include stalls of this process. It expires sessions as of the last
+	// time at which it had all learners' reports and knew of all pauses, and not as of now.
 	e.addPause(now, leaderPause, contact.GracePeriod)
 	if contact.LeadingEpoch != 0 && contact.LeaderValidAt >= contact.NoExpiryBefore {
 		e.expire(role, contact.LeaderValidAt-contact.UndecidedSpan)

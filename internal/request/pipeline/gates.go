@@ -12,8 +12,8 @@ import (
 )
 
 // A gate is a check that can delay or reject a request. A request passes the gates below, in this order. They are the
-// only places where a Reader waits, and TestReaderWaitsOnlyAtGates checks that against this table. A gate that reports
-// false has disconnected the client.
+// only places where a Reader waits, and TestReaderWaitsOnlyAtGates checks that against this table. If a gate reports
+// false, the connection ends: the gate has disconnected the client or, for ReserveFrame, package conn does.
 //
 //	gate               applies to           waits for, or checks
 //
@@ -138,7 +138,8 @@ func (rd *Reader) checkIdentity(c *Client, req *request) bool {
 	return false
 }
 
-// passRateLimits applies the limit.NAME settings that match the client.
+// passRateLimits applies paddock's own limit.NAME settings, which limit single applications. m has those that match the
+// client.
 func (rd *Reader) passRateLimits(c *Client, req *request, m *limiter.Match) bool {
 	if req.op == proto.OpCloseSession || c.revoked.Load() {
 		return true
@@ -230,13 +231,16 @@ func (rd *Reader) checkSession(c *Client, req *request) bool {
 	return true
 }
 
-// passLoadLimits applies the Limits. It may set req.refusal.
+// passLoadLimits applies the Limits, which bound the load of the whole server and come from Apache ZooKeeper. It may
+// set req.refusal.
 func (rd *Reader) passLoadLimits(c *Client, req *request) bool {
 	p := rd.p
 	l := &p.admission.limits.Load().Limits
 	if req.operation.slow(req.body) {
 		rd.yield()
 	}
+	// OutstandingMax delays only a client that already has a request queued, so an idle client can always send one.
+	// Pings and other special requests have negative xids, and are exempt.
 	if req.xid > 0 && c.queue.length.Load() > 0 && p.admission.outstanding.reached(l.OutstandingMax) {
 		rd.awaitFewer(c, l.OutstandingMax)
 	}
@@ -256,7 +260,7 @@ func (rd *Reader) passLoadLimits(c *Client, req *request) bool {
 	return true
 }
 
-// passThrottleMax applies ThrottleMax.
+// passThrottleMax is the part of passLoadLimits that applies Limits.ThrottleMax.
 func (rd *Reader) passThrottleMax(c *Client, req *request, l *Limits) bool {
 	p := rd.p
 	rd.SubmitWrites() // so that the batched writes count as in flight
@@ -302,9 +306,11 @@ func (rd *Reader) awaitTurnToWrite(c *Client, r *queuedRequest) {
 // longestGap bounds the extra time that letOthersPass gives to other clients.
 const longestGap = 50 * time.Millisecond
 
-// letOthersPass is awaitQueueRoom for a write that follows a large one. Preparing a large write blocks the applier, so
-// it first lets the writes in flight complete. If other clients are writing, it then sleeps for as long as it waited
-// for its queue. Without that, a client with one write at a time would complete only one per large write.
+// letOthersPass is awaitQueueRoom for a write that follows a large one. Without it, a client that sends one small write
+// at a time would complete only one for each large write. After waiting for room in the queue, it:
+//
+//  1. waits for the writes that are in flight now, because preparing the next large one blocks the applier;
+//  2. if other clients are writing, sleeps for as long as it waited for room, which gives them an equal share.
 func (rd *Reader) letOthersPass(c *Client) {
 	p := rd.p
 	began := p.now()

@@ -162,7 +162,7 @@ func (p *Pipeline) openLocal(c *Client) {
 	p.accept(c, p.sessions.AddLocal(p.newSessionID(), c.timeoutMs, p.now().Milliseconds()), nil)
 }
 
-// accept attaches a client to its session and queues the handshake response. created describes the createSession
+// accept attaches a client to its session and queues the handshake response. txnHeader describes the createSession
 // transaction, and is nil for a resumed or local session.
 //
 // The applier calls accept without p.mu, so it can race with Detach and endSession. Each side publishes its change and
@@ -172,6 +172,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, txnHeader *reply.Header
 		c.refuse(whyDigestMismatch)
 		return
 	}
+	// Take the session over from its previous connection.
 	old, _ := s.Owner().(*Client)
 	s.SetOwner(c)
 	s.Touch(p.now().Milliseconds(), c.timeoutMs)
@@ -186,6 +187,7 @@ func (p *Pipeline) accept(c *Client, s *session.Session, txnHeader *reply.Header
 	if c.connectRequest.SessionID != s.ID() {
 		c.countOp(proto.OpCreateSession)
 	}
+	// A resume has waited for the session's earlier writes, so none has an unknown outcome any more (see changeRelay).
 	s.Adrift.Store(false)
 	p.sessions.SetHost(s, c.PeerIP)
 	p.admission.rules.Join(&c.admission.rules, s.ID(), c.IDs(), c.evict)
@@ -235,6 +237,7 @@ func (c *Client) refuse(why string) {
 // refuseNewSessions refuses the handshakes whose createSession request satisfies match. p.mu is held.
 func (p *Pipeline) refuseNewSessions(why string, match func(*queuedRequest) bool) {
 	isRefused := func(r *queuedRequest) bool { return r.client != nil && match(r) }
+	// Removing the requests (true) keeps the applier from also accepting them.
 	for _, r := range p.proposals.findPendingCreates(true, isRefused) {
 		r.client.refuse(why)
 		p.admission.uncount(r)

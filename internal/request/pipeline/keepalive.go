@@ -10,34 +10,43 @@ import (
 	"paddock/proto"
 )
 
-// This file keeps a throttled client connected. A client is throttled while one of its requests waits for a rate limit
-// or for memory. Its pings are stuck behind that request, so the reader polls the socket, reads ahead and responds to
-// them. Only newly arrived input renews the session, because a request that is served now may have been sent long ago
-// by a host that has since died. See docs/internals/decisions/0023-limits-make-requests-wait.md.
+// This file keeps a throttled client connected (docs/internals/decisions/0023-limits-make-requests-wait.md). A client
+// is throttled while one of its requests waits in Reader.waitKeepingAlive, for a rate limit or for memory. Its pings
+// are stuck behind that request. So the reader wakes up every pollPeriod, reads ahead without serving anything, and
+// does three independent jobs:
+//
+//  - It renews the session if new input has arrived (touchIfHeard). Serving a request that has waited
+//    must not renew it, because the sender may have died since.
+//  - It responds to the pings that it finds (respondToPingsAhead). Serve later skips them (notePing).
+//  - If the client has had no frame for too long, it sends an unsolicited one (sendKeepalive).
 
 // keepaliveState is the state of a client that is or was throttled. Its reader owns it.
 type keepaliveState struct {
-	backlogged  bool // its requests may be old, so serving them does not renew the session
-	closeQueued bool // a closeSession is among the waiting requests
-	strict      bool // it rejects unsolicited ping responses; see notePing
+	// Polling.
+	sincePoll   time.Duration // time spent throttled since the last poll; waitKeepingAlive adds to it
+	flowing     bool          // the last poll found input arriving quickly, so poll more often
+	closeQueued bool          // the last poll found a closeSession among the waiting requests
 
-	sincePoll  time.Duration // time spent throttled since the last poll
-	flowing    bool          // the last poll found input arriving quickly
-	pingsAhead int           // pings that already have a response, but that Serve has not reached
+	// backlogged means that the client's next requests may be old. A wait for a rate limit or for memory sets it, and
+	// checkSession clears it once the reader has caught up with the socket.
+	backlogged bool
 
-	// See sendKeepalive.
+	pingsAhead int // pings that already have a response, but that Serve has not reached
+
+	// For sendKeepalive.
+	strict         bool          // the client rejects unsolicited ping responses; see notePing
 	quietFor       time.Duration // how long the client may have been waiting for a frame
-	framesReceived int64         // frames received from the client when quietFor began
-	framesSent     int64         // frames sent to the client as of the last poll
+	framesReceived int64         // number of frames from the client when quietFor began
+	framesSent     int64         // number of frames to the client at the last poll
 
-	// The first framesSeen frames of the connection had arrived by framesSeenAt. See waitedBehind.
+	// For waitedBehind: the connection's first framesSeen frames had all arrived by the instant framesSeenAt.
 	framesSeen   int64
 	framesSeenAt time.Duration
 }
 
-// pollPeriod returns how often to poll a client's input while it waits for w. A poll takes several system calls, and
-// thousands of writers may be queued for memory, so those are polled only as often as their pings require. Other
-// clients are polled faster, to notice the rest of a frame or a closeSession.
+// pollPeriod returns how often to poll a client's input while it waits for w. A sixteenth of the timeout is enough for
+// its pings, and keeps the system calls cheap when thousands of writers are queued for memory. Other clients are polled
+// faster, to notice the rest of a frame or a closeSession.
 func (c *Client) pollPeriod(w waiter) time.Duration {
 	period := c.timeout() / 16
 	if claim, ok := w.(frameClaim); ok && claim.Queued() {
@@ -59,7 +68,10 @@ const silenceResolution = 10 * time.Millisecond
 func (c *Client) touchIfHeard() (justNow bool) {
 	before := c.srv.now()
 	silence := c.link.Silence(c.timeout() / 8)
-	if before-silence >= time.Duration(c.admission.renewedUpTo.Load()) {
+	// The arrival time is only known to lie between earliest and latest. Comparing this arrival's lower bound with the
+	// last one's upper bound makes sure that the same arrival is not counted twice.
+	earliest := before - silence
+	if earliest >= time.Duration(c.admission.renewedUpTo.Load()) {
 		latest := c.srv.now() - silence + silenceResolution
 		c.admission.renewedUpTo.Store(int64(latest))
 		c.touch(latest)
@@ -78,6 +90,8 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 	if ka.sincePoll < c.pollPeriod(w) {
 		return true
 	}
+
+	// Scan the unserved input: the rest of the current call of Serve, and what has arrived since.
 	input := c.link.ReadAhead()
 	var seen frameCounter
 	seen.count(rd.unserved)
@@ -98,7 +112,8 @@ func (rd *Reader) tendThrottled(c *Client, w waiter) bool {
 		return false
 	}
 	served := c.stats.received.Load()
-	if served >= ka.framesSeen {
+	hasServedAllSeen := served >= ka.framesSeen
+	if hasServedAllSeen {
 		ka.framesSeen = served + seen.frames
 		ka.framesSeenAt = now
 	}
@@ -136,13 +151,16 @@ var (
 
 // sendKeepalive keeps a client from timing out when there is no ping to respond to. That happens in two ways: the ping
 // is beyond what could be read ahead (whole is false), or the client is busy sending and so does not ping, yet expects
-// a frame now and then. arrived is the number of frames received so far.
+// a frame now and then. framesReceived counts its frames so far, served or not.
 func (c *Client) sendKeepalive(whole bool, framesReceived int64) {
 	ka := &c.reader.keepalive
 	gotFrame := c.out.Stats().Sent != ka.framesSent
 	ka.quietFor += ka.sincePoll
+	isIdle := framesReceived == ka.framesReceived
 	switch {
-	case whole && (gotFrame || framesReceived == ka.framesReceived):
+	case whole && (gotFrame || isIdle):
+		// No ping is hidden, and the client either got a frame or will ping when it needs one. That frame may have
+		// been sent right after the last poll, so the wait restarts from there and not from now.
 		ka.quietFor = ka.sincePoll
 		ka.framesReceived = framesReceived
 	case ka.quietFor >= c.timeout()/8: // kazoo's read timeout is a third of its session timeout, less 0.4 s
@@ -161,7 +179,7 @@ func (c *Client) sendKeepalive(whole bool, framesReceived int64) {
 //
 // It also detects a strict client. The Rust crate zookeeper-client closes its connection on an unsolicited ping
 // response. It is the only library that pings right after the handshake; the others wait until they are idle.
-func (c *Client) notePing(received time.Duration) (answered bool) {
+func (c *Client) notePing(received time.Duration) (responded bool) {
 	ka := &c.reader.keepalive
 	if received-c.acceptedAt < min(c.timeout()/8, 500*time.Millisecond) {
 		ka.strict = true
@@ -173,7 +191,8 @@ func (c *Client) notePing(received time.Duration) (answered bool) {
 	return true
 }
 
-// waitedBehind returns a lower bound on how long req has waited behind throttled requests.
+// waitedBehind returns a lower bound on how long req has waited behind throttled requests, which counts as its own time
+// throttled. It is 0 unless an earlier poll has seen req.
 func (c *Client) waitedBehind(req *request) time.Duration {
 	ka := &c.reader.keepalive
 	if c.stats.received.Load() > ka.framesSeen {

@@ -73,6 +73,8 @@ func (c *Client) tryUseKeeperOps() bool {
 
 // selectKeeperOp replaces req.operation with Keeper's variant, if there is one for this request and client.
 func (c *Client) selectKeeperOp(req *request) {
+	// ClickHouse is recognised by its first request, which reads a feature znode. That matters because it encodes
+	// multiRead differently under the same opcode.
 	first := !c.reader.sentRequest
 	c.reader.sentRequest = c.reader.sentRequest || req.operation.kind != kindPing
 	switch req.op {
@@ -137,13 +139,13 @@ func unsupportedHandshake(frame []byte) (why string) {
 	return ""
 }
 
-// A keeperApplier handles one of Keeper's writes, which is logged as a multi of standard operations. Its value says
-// whether the response contains the request's path.
+// A keeperApplier is the txnApplier of one of Keeper's writes, which are logged as a multi of standard operations.
+// There are two, which differ only in the response.
 type keeperApplier bool
 
 const (
-	keeperEmpty keeperApplier = false
-	keeperPath  keeperApplier = true
+	keeperEmpty keeperApplier = false // the response has no body
+	keeperPath  keeperApplier = true  // the response has the request's path
 )
 
 func (keeperApplier) matches(s *prepare.Step, t *proto.Txn) bool {

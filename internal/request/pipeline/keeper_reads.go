@@ -18,8 +18,11 @@ import (
 // response in parts, and serves no other request meanwhile. So the request frame needs no copy, and no later response
 // can overtake an event of a watch that the read sets.
 
-// A keeperRead is one of Keeper's reads in progress. It implements query.Stream. The goroutine that serves the read
-// calls begin while the client's reader waits. Otherwise the reader owns it.
+// A keeperRead is one of Keeper's reads in progress. Package query does the reading: a query.Batch is the decoded
+// request, and its members are the single reads in it. The query calls back through query.Stream, which keeperRead
+// implements, to send what it has built so far.
+//
+// The goroutine that serves the read calls begin while the client's reader waits. Otherwise the reader owns it.
 type keeperRead struct {
 	*query.Batch
 	c *Client // nil until the read has begun
@@ -79,7 +82,8 @@ func (o *operation) isKeeperRead() bool {
 func (req *request) decodeKeeperRead(limit int) (code proto.Code) {
 	var b *query.Batch
 	if req.operation == keeperMultiRead {
-		b, code = query.DecodeMulti(req.body, limit, func(op proto.OpCode) *query.Member { return lookupKeeper(op).keeperRead })
+		find := func(op proto.OpCode) *query.Member { return lookupKeeper(op).keeperRead }
+		b, code = query.DecodeMulti(req.body, limit, find)
 	} else {
 		b, code = req.operation.keeperRead.DecodeAlone(req.body, limit)
 	}
@@ -100,7 +104,8 @@ func (kr *keeperRead) begin(c *Client, v *viewer, h reply.Header) {
 	kr.Begin(&v.Read)
 }
 
-// stream sends the response, after begin.
+// stream sends the response, after begin. It makes two passes over the snapshot view, because the frame starts with its
+// length: Measure computes the size, and Append builds the parts.
 func (kr *keeperRead) stream(req *request) {
 	defer kr.Close()
 	c, h := kr.c, &kr.header
@@ -132,10 +137,11 @@ func (kr *keeperRead) newPart() []byte {
 	return make([]byte, 0, min(kr.unsent, reply.Small+reply.Small/8))
 }
 
-// Missed implements query.Stream.
+// Missed implements query.Stream. It queues the event for a znode that changed before the read could set its watch.
 func (kr *keeperRead) Missed(e proto.EventType, path string) { kr.c.sendMissed(nil, e, path) }
 
-// Pause implements query.Stream.
+// Pause implements query.Stream. The query calls it between chunks of work, with no lock held. Once part is large
+// enough, Pause sends it, waits for the client to read, and returns a new buffer. It reports false to end the read.
 func (kr *keeperRead) Pause(part []byte) ([]byte, bool) {
 	c := kr.c
 	c.touch(c.srv.now()) // its pings are not read while it streams

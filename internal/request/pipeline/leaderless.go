@@ -72,7 +72,8 @@ func (e *electing) isolated(contact LeaderContact) {
 	if contact.ClientsShouldMove {
 		e.p.dropAll("this server cannot take part in its ensemble")
 	}
-	if contact.ClientsShouldMove || e.p.now() >= contact.LeaderValidAt+clientReadTimeout(e.p.admission.limits.Load().minTimeout) {
+	clientsWaitUntil := contact.LeaderValidAt + clientReadTimeout(e.p.admission.limits.Load().minTimeout)
+	if contact.ClientsShouldMove || e.p.now() >= clientsWaitUntil {
 		e.overdue = true
 		e.refuseHandshakes(whyNoLeader)
 	}

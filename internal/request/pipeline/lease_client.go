@@ -16,7 +16,7 @@ import (
 
 // clientLease is the lease of one client.
 type clientLease struct {
-	end     atomic.Int64 // a Pipeline.Now time, or leaderLease; set under Leases.mu or Pipeline.mu
+	end     atomic.Int64 // when the lease expires, or leaderLease; set under Leases.mu or Pipeline.mu
 	touched atomic.Bool  // the client was active since the last Leases.Touches
 
 	// Guarded by Leases.mu.
@@ -72,12 +72,15 @@ func (p *Pipeline) beginLease(c *Client) {
 	p.leases.begin(c, p.sessions.Get(c.connectRequest.SessionID))
 }
 
-// sessionDeadline is a learner's lower bound on the leader's deadline for a session, which lets it keep a client while the
-// leader is paused. The leader extends the deadline by every pause, but adds the grace period (Respite) only once
-// (session.Tracker.Pause). The timer must not add more, or the lease would outlast the session.
+// sessionDeadline is a learner's lower bound on the leader's deadline for a session. It is used only to extend the
+// lease during a pause (see LeaderContact).
+//
+// It is separate from clientLease.end because of the grace period. The leader adds every pause to the deadline, but the
+// grace period only once (session.Tracker.Pause). So the deadline accumulates the pauses, and leaseEndInPause adds the
+// grace period on top each time.
 type sessionDeadline struct {
 	at        time.Duration // the session lives until then, not counting the grace period
-	countedTo time.Duration // end includes the pauses before this time
+	countedTo time.Duration // at includes the pauses before this time
 }
 
 // advance records that, as of now, the session is known to live until end.
@@ -88,7 +91,7 @@ func (t *sessionDeadline) advance(end, now time.Duration) {
 	}
 }
 
-// addPause extends the timer by the part of the quorum-confirmed pause that it has not counted yet.
+// addPause extends the deadline by the part of the pause that it has not counted yet.
 func (t *sessionDeadline) addPause(contact *LeaderContact) {
 	if uncounted := contact.PauseEnd - max(contact.PauseStart, t.countedTo); uncounted > 0 {
 		t.at += leaseDuration(uncounted)
@@ -96,11 +99,12 @@ func (t *sessionDeadline) addPause(contact *LeaderContact) {
 	}
 }
 
-// leaseEndInPause returns the end of the lease during a quorum-confirmed pause. It must hold whether the leader returns or
-// is replaced. least is Client.leastTimeout.
+// leaseEndInPause returns the end of the lease during a pause. It must hold whether the leader returns or is replaced.
+// timeout is Client.leastTimeout.
 func (t *sessionDeadline) leaseEndInPause(contact *LeaderContact, timeout time.Duration) time.Duration {
 	underThisLeader := t.at + leaseDuration(contact.GracePeriod)
-	afterAnElection := contact.PauseEnd + leaseDuration(min(timeout, contact.GracePeriod)) // a new leader restarts the timeout
+	// A new leader begins after the pause, and restarts the timeout.
+	afterAnElection := contact.PauseEnd + leaseDuration(min(timeout, contact.GracePeriod))
 	return min(underThisLeader, afterAnElection)
 }
 
@@ -110,6 +114,7 @@ func (p *Pipeline) Now() time.Duration { return p.now() }
 // eachLeaseHolder calls visit for every client that has a session or is waiting for one.
 func (p *Pipeline) eachLeaseHolder(visit func(leaseHolder)) {
 	var waiting []leaseHolder
+	// The callback does the collecting, because it runs under the lock that keeps r from being recycled.
 	p.proposals.findPendingCreates(false, func(r *queuedRequest) bool {
 		if r.client != nil {
 			waiting = append(waiting, leaseHolder{client: r.client, id: r.write.Session})
@@ -138,7 +143,8 @@ func (c *Client) pingsUnread() bool {
 // its timeout left to find another server.
 func (c *Client) disconnectAt(s *session.Session) time.Duration {
 	timeout := c.leastTimeout(s)
-	return c.leaseEnd(s) - leaseDuration(timeout) + clientReadTimeout(timeout)
+	lastConfirmed := c.leaseEnd(s) - leaseDuration(timeout)
+	return lastConfirmed + clientReadTimeout(timeout)
 }
 
 // dropUnconfirmed disconnects the clients whose disconnectAt has passed. They would not leave by themselves, because

@@ -12,16 +12,23 @@ import (
 	"paddock/internal/data/session"
 )
 
-// Leases extends the clients' leases (lease_client.go) whenever the LeaderContact advances. On a learner it also
-// collects the active sessions to report to the leader. Any goroutine may call its methods. They never wait for a lock
-// that a request holds, so the heartbeat path may use them.
+// Leases extends the clients' leases (lease_client.go) whenever the LeaderContact advances. Any goroutine may call its
+// methods. They never take Pipeline.mu or the tree's lock, so the heartbeat path may use them.
+//
+// On a learner, a lease is renewed in three steps:
+//
+//  1. A request or ping sets clientLease.touched.
+//  2. Touches puts the session into the report that goes to the leader with the next ping response.
+//  3. A later ping acknowledges that report. The driver calls Set, and renew extends the lease.
+//
+// A leader's clients need no reports. Their leases all run from leaderValidAt.
 type Leases struct {
 	tick    time.Duration
 	now     func() time.Duration
 	holders func(visit func(leaseHolder)) // Pipeline.eachLeaseHolder; called under mu
 
 	enabled       atomic.Bool  // Set has been called; a standalone server has no leases
-	leaderValidAt atomic.Int64 // LeaderContact.Heard of the epoch that the pipeline leads, or last led
+	leaderValidAt atomic.Int64 // from the LeaderContact of the epoch that the pipeline leads, or last led
 
 	mu                sync.Mutex
 	contact           LeaderContact
@@ -31,30 +38,32 @@ type Leases struct {
 }
 
 // LeaderContact is what the driver knows about a learner's contact with its leader, or a leader's contact with its
-// quorum. It mirrors liveness.Lease, with times on the clock of Pipeline.Now. A pause is an interval in which the
-// leader had no contact with a quorum; it does not count towards session timeouts.
+// quorum. The driver copies it from liveness.Lease. Instants are on the clock of Pipeline.Now.
+//
+// A pause is an interval in which the leader had no contact with a quorum. It does not count towards session timeouts.
 // docs/internals/consensus.md#example-timeline has an example with numbers.
 //
-//	leader:   ... Paused ... |--- Unsettled ---| Heard                              now
-//	                         ^ sessions due before here may expire, once Heard >= NoExpiryBefore
+//	leader   ── sessions due here may expire ──┬── UndecidedSpan ──┬───────── now
+//	                                                         LeaderValidAt
 //
-//	learner:  Since |--- confirmed reports ---| Received   PauseStart |--- pause ---| Vouched |- Respite -|
+//	learner  ───┬── acknowledged reports ──┬───────┬──── pause ────┬── GracePeriod ──
+//	      ReportsAckedFrom      ReportsAckedUpTo  PauseStart    PauseEnd
 type LeaderContact struct {
-	LeaderValidAt time.Duration // no newer leader existed at this time
+	LeaderValidAt     time.Duration // at this instant there was certainly no newer leader
+	ClientsShouldMove bool          // this server cannot serve, but others may
 
-	LeadingEpoch int64         // the epoch that this server leads, or 0
-	TotalPause   time.Duration // total length of the pauses that this server has counted as a leader
+	// Used on a leader, by expiry.go.
+	LeadingEpoch   int64         // the epoch that this server leads, or 0
+	TotalPause     time.Duration // length of all pauses that it has counted
+	UndecidedSpan  time.Duration // length of the interval before LeaderValidAt that may still become a pause
+	NoExpiryBefore time.Duration // instant before which it expires no session
 
-	UndecidedSpan  time.Duration // length of the interval before Heard that may still turn out to be a pause
-	NoExpiryBefore time.Duration // the leader expires no session before this time
+	// Used on a learner. The leader has all reports (Touches) that were sent between these two instants.
+	ReportsAckedFrom, ReportsAckedUpTo time.Duration
+	// Used on a learner. A quorum heard no leader between these two instants, so every leader counts them as a pause.
+	PauseStart, PauseEnd time.Duration
 
-	ReportsAckedFrom, ReportsAckedUpTo time.Duration // the leader has all Touches that this learner sent in this interval
-
-	// A quorum has confirmed that it did not hear from a leader between PauseStart and Vouched, so every leader
-	// counts that interval as a pause. Respite is a grace period that each session gets once, after its first pause.
-	PauseStart, PauseEnd, GracePeriod time.Duration
-
-	ClientsShouldMove bool // this server cannot serve but others may, so its clients should move
+	GracePeriod time.Duration // length of the extra time that a session gets once, after its first pause
 }
 
 // A leaseHolder is a client that has a lease.
@@ -111,38 +120,46 @@ func (l *Leases) begin(c *Client, s *session.Session) {
 	c.lease.restart(now+leaseDuration(c.leastTimeout(s)), now)
 }
 
-// renew extends one lease as far as the contact allows. l.mu is held.
+// renew extends one lease as far as the contact allows. It never shortens one. l.mu is held.
 //
-// The session lives for a timeout after the last report that the leader has confirmed. A newer leader may not have that
-// report, but it started after contact.Heard and restarted the timeout. The lease ends at the earlier of the two,
-// unless a quorum-confirmed pause extends it.
+// A lease must end before any leader can expire the session, so it ends at the earlier of two times:
+//
+//   - The current leader keeps the session for a timeout after the last report that it has acknowledged.
+//   - A newer leader restarts the timeout when it begins, which is after contact.LeaderValidAt.
+//
+// During a pause neither time advances, and the lease is extended by the pause instead.
 func (l *Leases) renew(h leaseHolder) {
 	contact, lease := &l.contact, &h.client.lease
-	if lease.pendingReportAt != 0 && lease.pendingReportAt <= contact.ReportsAckedUpTo {
+	reportIsAcked := lease.pendingReportAt != 0 && lease.pendingReportAt <= contact.ReportsAckedUpTo
+	if reportIsAcked {
 		lease.ackedReportAt = lease.pendingReportAt
 		lease.pendingReportAt = 0
 	}
+	const noExtension = 0
 	now := l.now()
 	end := time.Duration(lease.end.Load())
 	timeout := h.client.leastTimeout(h.session)
 	next := contact.LeaderValidAt + leaseDuration(timeout)
 	switch {
-	case end == leaderLease:
+	case end == leaderLease: // leaseEnd computes it on demand
 		return
-	case h.local(): // no leader expires it; the lease only decides when the client is disconnected
-	case now >= end:
+	case h.local():
+		// No leader expires a local session, so next stands. It only decides when the client is disconnected.
+	case now >= end: // an expired lease is never renewed
 		return
-	case lease.ackedReportAt >= contact.ReportsAckedFrom:
+	case lease.ackedReportAt >= contact.ReportsAckedFrom: // the current leader has the report
 		next = min(next, lease.ackedReportAt+leaseDuration(h.client.timeout()))
 	default: // the report went to an earlier leader, or was lost with its link
-		next = 0
+		next = noExtension
 	}
+	// The deadline is tracked even without a pause, because it is the point to which a later pause is added.
 	lease.deadline.advance(next, now)
 	if contact.PauseEnd != 0 {
 		lease.deadline.addPause(contact)
 		next = max(next, lease.deadline.leaseEndInPause(contact, timeout))
 	}
 	if next > end {
+		// A failed swap means that the server has just become the leader and stored leaderLease, which must stay.
 		lease.end.CompareAndSwap(int64(end), int64(next))
 	}
 }
@@ -158,8 +175,12 @@ func (l *Leases) beginLead(epoch int64, clients []*Client) {
 	}
 }
 
-// updateLeaderValidAt updates leaderValidAt, unless the contact is of another epoch than the one that the pipeline leads. l.mu is
-// held.
+// updateLeaderValidAt copies the last leader contact to leaderValidAt, if it is of the epoch that the pipeline leads.
+// l.mu is held.
+//
+// The epochs can differ because the driver's loop calls Set, while the applier calls beginLead and may lag behind. A
+// later epoch's quorum must not extend the leases of an earlier term, since another leader may have expired sessions in
+// between. Both callers try the update, so it happens when the second of them arrives.
 func (l *Leases) updateLeaderValidAt() {
 	if l.lastLeaderContact.LeadingEpoch == l.leadingEpoch {
 		l.leaderValidAt.Store(int64(l.lastLeaderContact.LeaderValidAt))
@@ -200,6 +221,7 @@ func (l *Leases) Touches(at time.Duration) []Touch {
 	return list
 }
 
+// takeTouches collects the active sessions, and records for each that a report was sent at time at.
 func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -212,7 +234,9 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 		if !touched && !h.client.pingsUnread() {
 			return
 		}
-		if lease.pendingReportAt == 0 || lease.pendingReportAt < l.contact.ReportsAckedFrom { // keep the oldest, or a slow link never confirms one
+		// Keep waiting for the oldest report. If each new one replaced it, a slow link would never acknowledge any.
+		awaitsAck := lease.pendingReportAt != 0 && lease.pendingReportAt >= l.contact.ReportsAckedFrom
+		if !awaitsAck {
 			lease.pendingReportAt = at
 		}
 		list = append(list, Touch{h.id, h.client.timeoutMs})
@@ -222,6 +246,8 @@ func (l *Leases) takeTouches(at time.Duration) (list []Touch) {
 		list = append(list, Touch{id, ms})
 	}
 	clear(l.relayed)
+	// Apache's leader acknowledges no reports. The driver then sets ReportsAckedUpTo to the arrival of the ping, so
+	// this report counts as acknowledged already.
 	confirmed := at <= l.contact.ReportsAckedUpTo
 	if confirmed {
 		l.holders(l.renew)

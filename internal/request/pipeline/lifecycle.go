@@ -60,7 +60,7 @@ func (p *Pipeline) Start(replicator Replicator) {
 	p.stops = []func(){p.startExpiry(), p.startReaper()}
 }
 
-// LeadAlone makes a standalone server accept writes, at startup or after Pause and Restore.
+// LeadAlone makes a standalone server accept writes, at startup or after Suspend and Restore.
 func (p *Pipeline) LeadAlone(replicator Replicator) {
 	l := newLeader(p, replicator, p.adoptTree(false))
 	p.changeRole(l, 0, func() {})

@@ -20,12 +20,12 @@ type Memory struct {
 	srv            *shared
 	policy         atomic.Pointer[datalimit.Policy]
 	connections    atomic.Int64 // bytes used by connections
-	markedShortage atomic.Int64 // the last shortage for which the growth counters of watches and sessions were reset
+	markedShortage atomic.Int64 // the shortage for which SetPolicy last reset the growth counters
 	refused        [datalimit.Refusals]atomic.Int64
 	lastRefused    atomic.Pointer[string]
 	learnerBytes   atomic.Int64 // the largest value in reports, in bytes
 
-	// The last refusal of each kind during this shortage, or nil.
+	// The last refused request of each kind during this shortage, or nil. MemoryStatus evaluates them again.
 	refusedWrite, refusedWatch, refusedSession atomic.Pointer[recheck]
 
 	mu      sync.Mutex
@@ -38,8 +38,8 @@ func (p *Pipeline) Memory() *Memory { return &p.memory }
 // Policy returns the current limit.
 func (m *Memory) Policy() datalimit.Policy { return *m.policy.Load() }
 
-// SetPolicy sets the limit. The memory monitor calls it again after Options.MemoryShort, because this is also where the
-// growth counters of watches and sessions are reset for a new shortage.
+// SetPolicy sets the limit, and refreshes everything that depends on the current use. The memory monitor therefore
+// calls it periodically and after Options.MemoryShort, even if the limit has not changed.
 func (m *Memory) SetPolicy(p datalimit.Policy) {
 	m.policy.Store(&p)
 	m.srv.sizeInput()
@@ -57,6 +57,7 @@ func (m *Memory) SetPolicy(p datalimit.Policy) {
 	if shortage == 0 || shortage == m.markedShortage.Load() {
 		return
 	}
+	// A new shortage has begun. Reset the growth counters, so that they show who is causing it.
 	m.srv.sessions.MarkHosts()
 	for _, c := range m.srv.clients.all() {
 		c.watches.Mark()
@@ -80,7 +81,8 @@ func (m *Memory) Use() datalimit.Use {
 	}
 }
 
-// Allows reports whether why is datalimit.None. Otherwise it counts the refusal, and records what, a path or a host.
+// Allows turns a decision of the policy into a boolean: it reports whether why is datalimit.None. Any other value is a
+// refusal, which it also counts, together with what was refused: a path or a host.
 func (m *Memory) Allows(why datalimit.Refusal, what string) bool {
 	const longest = 200
 	if why == datalimit.None {
@@ -201,7 +203,7 @@ func (m *Memory) Shed() {
 			return
 		}
 		use.Watches -= w.Bytes
-		m.Allows(datalimit.ManyWatches, w.Client.PeerIP)
+		m.Allows(datalimit.ManyWatches, w.Client.PeerIP) // only to count the refusal
 		w.Client.link.Hangup(whyNoWatches)
 	}
 }

@@ -19,11 +19,16 @@ const errWriteInRead proto.Code = -1006
 // stepPool avoids an allocation: a step escapes to the heap, because it is decoded through a function value.
 var stepPool = sync.Pool{New: func() any { return new(prepare.Step) }}
 
-// eachStep decodes a multi, or a multiRead if reads is set, and calls yield for each step. find looks up an opcode.
-// yield must not keep the step. After an error, the caller must discard the steps yielded so far.
+// eachStep decodes a multi or a multiRead, and calls yield for each step. find looks up an opcode. yield must not keep
+// the step. After an error, the caller must discard the steps yielded so far.
 //
-// To return the same errors as Apache ZooKeeper, the first step decides whether all steps must be reads or writes
-// (firstReads). Only at the end is that compared with reads.
+// To return the same errors as Apache ZooKeeper, the first step decides whether all steps must be reads or writes. Only
+// at the end is that compared with the kind of request:
+//
+//	steps         multi           multiRead
+//	all writes    OK              errWriteInRead
+//	all reads     ErrMarshalling  OK
+//	mixed         ErrMarshalling  ErrMarshalling
 func eachStep(d *jute.Coder, isMultiRead bool, find func(proto.OpCode) *operation,
 	yield func(*operation, *prepare.Step)) proto.Code {
 	s, stepsAreReads := stepPool.Get().(*prepare.Step), isMultiRead
@@ -33,20 +38,24 @@ func eachStep(d *jute.Coder, isMultiRead bool, find func(proto.OpCode) *operatio
 		var h proto.MultiHeader
 		h.Fields(d)
 		entry := find(h.Type)
+		isReadStep := entry.readStep != nil
+		isUnknownStep := !h.Done && entry.step == nil
+		endsReadsInMulti := h.Done && stepsAreReads && !isMultiRead
 		switch {
-		case d.Err() != nil, h.Done && stepsAreReads && !isMultiRead, !h.Done && entry.step == nil:
+		case d.Err() != nil || isUnknownStep || endsReadsInMulti:
 			return proto.ErrMarshalling
 		case h.Done && stepsAreReads != isMultiRead:
 			return errWriteInRead
 		case h.Done:
 			return proto.OK
 		case n == 0:
-			stepsAreReads = entry.readStep != nil
+			stepsAreReads = isReadStep
 		}
 		s.Op, s.Prepare = h.Type, entry.prepare
 		entry.step(s, d)
+		mixesKinds := s.Refusal == proto.OK && isReadStep != stepsAreReads
 		switch {
-		case d.Err() != nil, s.Refusal == proto.OK && stepsAreReads != (entry.readStep != nil):
+		case d.Err() != nil || mixesKinds:
 			return proto.ErrMarshalling
 		case s.Refusal != proto.OK:
 			return s.Refusal

@@ -7,13 +7,15 @@ import (
 	"paddock/proto"
 )
 
-// This file is used by an observer master: a follower that relays between observers and the leader
-// (docs/protocol/quorum.md#observer-masters). The leader sees the observers' sessions as the follower's own. So the
-// follower itself must keep a session from being used through two servers at once, and does that by recording the
-// observer as the session's owner.
+// This file supports observer masters: followers that relay between observers and the leader
+// (docs/protocol/quorum.md#observer-masters). Relay and RelayRevalidate run on such a follower, and changeRelay on its
+// observers.
+//
+// The leader sees the observers' sessions as the follower's own. So the follower itself must keep a session from being
+// used through two servers at once, and does that by recording the observer as the session's owner.
 
-// Relay calls pass to forward a request of the observer from. If the session has moved to another server, it reports
-// late instead. A sync is always forwarded: it is harmless, and the observer matches responses to syncs by their order.
+// Relay calls forward to pass on a request of the observer from, unless the session has moved to another server. A sync
+// is always forwarded: it is harmless, and the observer matches responses to syncs by their order.
 func (p *Pipeline) Relay(from, session int64, op proto.OpCode, forward func()) (moved bool) {
 	p.asLearner(func(*learner) {
 		s := p.sessions.Get(session)
@@ -28,8 +30,7 @@ func (p *Pipeline) Relay(from, session int64, op proto.OpCode, forward func()) (
 	return moved
 }
 
-// RelayRevalidate moves a session to the observer from, and calls pass to forward the
-// observer's REVALIDATE.
+// RelayRevalidate moves a session to the observer from, and calls forward to pass on the observer's REVALIDATE.
 func (p *Pipeline) RelayRevalidate(from, session int64, forward func()) {
 	p.asLearner(func(*learner) {
 		if s := p.sessions.Get(session); s != nil {
@@ -53,6 +54,7 @@ func (p *Pipeline) changeRelay() {
 		}
 	}
 	p.sessions.Each(func(s *session.Session) {
+		// End succeeds for a local session, and Fail for one whose upgrade is in flight. Neither affects a global one.
 		if s.Adrift.Load() && (s.End() || s.Fail()) {
 			p.proposals.takeCreateSession(s.ID(), proto.OpCreateSession)
 			p.endSession(s)

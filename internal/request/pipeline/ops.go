@@ -20,19 +20,21 @@ type operation struct {
 	cost  cost
 	paths paths
 
-	query query.Func // serves a read; nil for Keeper's reads (keeper_reads.go)
+	query query.Func // serves a read; nil for setWatches and Keeper's reads
 
 	// The three stages of a write.
-	decode  func(*prepare.Step, *jute.Coder) // on the reader; nil if the request has no body
+	decode  func(*prepare.Step, *jute.Coder) // decodes the body, on each server that sees it; nil if there is none
 	prepare prepare.Func                     // on the leader: validates it and builds the transaction
 	apply   txnApplier                       // on the applier: changes the tree and encodes the response
 	audit   string                           // its name in the audit log, or unaudited
 
-	step     func(*prepare.Step, *jute.Coder) // decodes it as a step of a multi or multiRead; nil if not allowed there
-	readStep *query.Part                      // serves it as a step of a multiRead; nil if it belongs in a multi
+	// As a step of a multi or a multiRead.
+	step     func(*prepare.Step, *jute.Coder) // decodes it; nil if it is allowed in neither
+	readStep *query.Part                      // serves it in a multiRead; nil for a write
 
-	feature    proto.Features // the flag that advertises one of Keeper's operations (keeper.go)
-	keeperRead *query.Member  // serves it as a member of Keeper's multiRead
+	// For ClickHouse (keeper.go, keeper_reads.go).
+	feature    proto.Features // the flag that advertises it, if only Keeper has it
+	keeperRead *query.Member  // serves it in Keeper's multiRead, or alone if only Keeper has it
 }
 
 type kind uint8
@@ -57,13 +59,13 @@ const (
 	slow       // may take long, even if the request is short
 )
 
-// paths says where the paths are in a request body.
+// paths says where the paths are in a request body, for the rate limits, the logs and prefetching.
 type paths uint8
 
 const (
 	noPath   paths = iota + 1 // it has none, or only lists of watches
-	named                     // at the start
-	lookedUp                  // at the start, and that znode is looked up and determines the cost
+	named                     // one, at the start
+	lookedUp                  // like named, and the request looks up that znode, so it is worth prefetching
 	inSteps                   // one in each step
 )
 
@@ -144,7 +146,10 @@ var (
 // byCode is operations as a slice, because a map lookup would slow down every request.
 var byCode []*operation
 
-const lowestCode = proto.OpCloseSession
+const (
+	lowestCode    = proto.OpCloseSession // opcodes can be negative; byCode starts at this one
+	firstKeeperOp = proto.OpFilteredList // this and all higher opcodes are Keeper's
+)
 
 // byCode cannot have an initializer, because the entry for multi refers back to it through lookup.
 func init() { byCode = index(operations) }
@@ -157,15 +162,15 @@ func index(rows map[proto.OpCode]*operation) []*operation {
 	return list
 }
 
-// lookup returns the entry for a client's opcode, treating Keeper's opcodes as unknown.
+// lookup returns the entry for an opcode that Apache ZooKeeper accepts from a client, or unknown.
 func lookup(op proto.OpCode) *operation {
-	if op >= proto.OpFilteredList {
+	if op >= firstKeeperOp {
 		return unknown
 	}
 	return lookupKeeper(op)
 }
 
-// lookupKeeper is like lookup, but includes Keeper's operations.
+// lookupKeeper also knows Keeper's opcodes.
 func lookupKeeper(op proto.OpCode) *operation {
 	if i := uint(op - lowestCode); i < uint(len(byCode)) {
 		return byCode[i]
@@ -173,7 +178,7 @@ func lookupKeeper(op proto.OpCode) *operation {
 	return unknown
 }
 
-// lookupAny is like lookupKeeper, but includes createSession, which only servers send.
+// lookupAny also knows createSession, which only servers send.
 func lookupAny(op proto.OpCode) *operation {
 	if op == proto.OpCreateSession {
 		return createSession

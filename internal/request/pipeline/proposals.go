@@ -81,8 +81,8 @@ func (t *proposalTable) takeCreateSession(session int64, typ proto.OpCode) *queu
 	return r
 }
 
-// findPendingCreates returns the createSession requests that satisfy match, ordered by session id. It also removes them if
-// remove is set.
+// findPendingCreates returns the createSession requests that satisfy match, ordered by session id. It also removes them
+// if remove is set.
 func (t *proposalTable) findPendingCreates(remove bool, match func(*queuedRequest) bool) (list []*queuedRequest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -36,10 +36,10 @@ type requestQueue struct {
 	mu         sync.Mutex
 	head, tail *queuedRequest
 	length     atomic.Int32
-	ready      atomic.Int32 // requests for which needsNoCommit is true
+	ready      atomic.Int32 // requests that need no commit: reads, confirmed syncs and refused writes
 	writeBytes atomic.Int64 // size of the writes and syncs, including refused ones
 	draining   bool         // drain is running
-	shrunk     sync.Cond    // wakes the client's reader; see waitWhile
+	shrunk     sync.Cond    // the client's reader waits on it, in waitWhile and sleep
 }
 
 // push appends a request. q.mu is held.
@@ -118,7 +118,7 @@ func (q *requestQueue) stuck(before time.Duration) bool {
 	return q.head != nil && q.head.pending && q.head.received < before
 }
 
-// enqueue appends a request and returns the number of reads in the queue.
+// enqueue appends a request and returns requestQueue.ready.
 func (c *Client) enqueue(r *queuedRequest) (reads int) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()
@@ -145,7 +145,7 @@ func (c *Client) waitWhile(full func() bool) {
 	}
 }
 
-// sleep blocks the client's reader for d, or until the pipeline stops.
+// sleep blocks the client's reader for d. It waits on the queue's Cond, so that stopWaiting can wake it too.
 func (c *Client) sleep(d time.Duration) {
 	asleep := true
 	stop := c.srv.opt.Scheduler.AfterFunc(d, func() {
@@ -220,7 +220,7 @@ func (c *Client) headIsReady() bool {
 }
 
 // serveHead serves the read at the head of the queue, and removes it unless it must wait for memory. c.queue.mu is held
-// and v is pinned.
+// and v.servesQueue is set.
 func (c *Client) serveHead(v *viewer, work *deferredWork) {
 	r := c.queue.head
 	if !c.detached.Load() {
@@ -279,7 +279,8 @@ func (c *Client) drain() {
 // serveHeadOnApplier is serveHead for the applier, which must not block: a long response is built on another goroutine.
 // It reports false, and leaves the read queued, if a large response needs more than memory bytes.
 func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
-	work := deferredWork{reserved: memory} // only an allowance: nothing was reserved, so finish is not called
+	// The applier cannot wait for the response budget, so it only claims to have reserved memory, and releases nothing.
+	work := deferredWork{reserved: memory}
 	c.serveHead(v, &work)
 	if build := work.build; build != nil {
 		c.srv.opt.Scheduler.Go(func() {
@@ -290,7 +291,8 @@ func (c *Client) serveHeadOnApplier(v *viewer, memory int64) bool {
 	return work.needs == 0
 }
 
-// serveReadsBefore serves the reads queued ahead of the write r, which the applier is about to apply.
+// serveReadsBefore serves the reads queued ahead of the write r, which the applier is about to apply. Writes commit in
+// queue order, so unless r was dropped it is the first write in the queue, and the loop ends there.
 func (c *Client) serveReadsBefore(r *queuedRequest, v *viewer) {
 	c.queue.mu.Lock()
 	defer c.queue.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 type viewer struct {
 	query.Read
 	open        bool
-	servesQueue bool // serves queued reads: close does nothing, and the owner closes the view
+	servesQueue bool // its owner is the applier or drain, which holds the view open until it is done
 	cost        int  // reads served from this view; see readsPerView
 	dequeued    int  // reads taken from request queues, for the metrics
 
@@ -50,6 +50,8 @@ func (v *viewer) enter(c *Client) tree.View {
 	return v.View
 }
 
+// close releases the read lock between two reads. It does nothing for queued reads, whose owner must keep the lock from
+// dequeuing to responding.
 func (v *viewer) close() {
 	if v.open && !v.servesQueue {
 		v.View.Close()
@@ -105,6 +107,8 @@ func (c *Client) countResponse(v *viewer, req *request, bytes int) {
 		req.ticket.Answered(bytes)
 	}
 	if r := c.srv.recorder.Load(); r != nil {
+		// Draw decides whether to sample this request. It hashes its second argument, which only has to differ between
+		// requests.
 		if weight := r.Draw(len(req.body)+bytes, uint64(req.received)+uint64(int(req.xid)+nth)<<32); weight > 0 {
 			c.sample(r, weight, req, bytes)
 		}
@@ -124,8 +128,8 @@ func (c *Client) send(req *request, z proto.Zxid, code proto.Code, record []byte
 		Received: req.received, Sent: now})
 }
 
-// deferredWork is what serveRead leaves for its caller to do after releasing the view and all locks. It is a struct,
-// and not a result type, so that reads allocate nothing. There are three outcomes:
+// deferredWork is what serveRead leaves for its caller to do after releasing the view and all locks. The caller passes
+// one in, so that reads allocate nothing. serveRead has three outcomes:
 //
 //	needs > 0     No response is queued. Reserve that much memory, and call serveRead again.
 //	build != nil  The response has a slot in the reply queue. Call build to fill it.
@@ -134,9 +138,12 @@ func (c *Client) send(req *request, z proto.Zxid, code proto.Code, record []byte
 // Reader.respondNow and Client.drain reserve and build on their own goroutine. The applier must not block, so
 // serveHeadOnApplier reserves nothing and builds on a new goroutine.
 type deferredWork struct {
-	build    func()
-	needs    int64 // bytes
+	// Set by the caller.
 	reserved int64 // bytes that the response may use; finish returns them to the response budget
+
+	// Set by serveRead.
+	needs int64 // bytes
+	build func()
 }
 
 // finish builds the deferred response, if any, and releases the reservation.
@@ -152,6 +159,8 @@ func (work *deferredWork) finish(c *Client) {
 // gets its position in the reply queue while the view is open, so it precedes the events of any watch that it sets.
 func (c *Client) serveRead(v *viewer, req *request, work *deferredWork) {
 	srv := c.srv
+	// Sent repeats the arrival time, which saves reading the clock for each read. viewer.report records the real
+	// latency.
 	h := reply.Header{Xid: req.xid, Op: req.op, Zxid: v.enter(c).Zxid(), Received: req.received, Sent: req.received}
 	v.Server, v.Watcher, v.Session, v.IDs, v.Body = &srv.reads, c, c.session.ID(), req.ids, req.body
 	v.Memory = max(work.reserved, srv.budget.Free())
@@ -244,7 +253,7 @@ func (c *Client) respondWithoutBody(v *viewer, req *request) {
 // setWatches restores a reconnected client's watches, and queues the events that it has missed.
 func (c *Client) setWatches(v *viewer, req *request) proto.Code {
 	list := proto.SetWatches{WithPersistent: req.op == proto.OpSetWatches2}
-	v.close() // decoding a long list must not delay the applier
+	v.close() // let the applier in while a long list is decoded, unless the request was queued
 	d := jute.Decoder(req.body)
 	d.Limit(v.MaxRecord)
 	list.Fields(&d)

@@ -30,7 +30,9 @@ type request struct {
 	submitted time.Duration // when it joined its client's queue; 0 if it has not
 }
 
-// queuedRequest is a request that outlives its frame. Three fields give its kind:
+// queuedRequest is a request that outlives its frame. Use the predicates to tell its kind. They test three fields, and
+// not one enum, because pending changes under another lock than the others. A read needs no client, since only its
+// own client's queue refers to it.
 //
 //	kind                            client  write  pending  in a queue  predicates
 //	read                            nil     nil    false    yes         isRead, needsNoCommit
@@ -53,7 +55,9 @@ type queuedRequest struct {
 	next    *queuedRequest
 	pending bool // it waits for its transaction, or for the leader to confirm a sync
 	dropped bool // it was removed from its queue without a response
-	sent    bool // it was forwarded. A leader sets this only for a createSession.
+	// sent is set when a learner forwards the request. A leader sets it only when it proposes a createSession of its
+	// own. Either way the applier will look the request up by session, and a role change must deal with it.
+	sent bool
 
 	// What it holds against the limits. Whoever completes or drops the request releases it with admission.uncount.
 	counted     bool  // it is part of admission.outstanding

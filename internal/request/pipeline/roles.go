@@ -9,9 +9,10 @@ import (
 	"paddock/proto"
 )
 
-// This file changes the server's role. In an ensemble, the driver calls Pause, Lead, Learn, ReadOnly, Commit, Isolated
-// and the methods that deliver other servers' messages from one goroutine, the applier. While it does, it holds no lock
-// that a Leadership or an Uplink takes. Any goroutine may call TouchRemote and the exported methods of Leases.
+// This file changes the server's role. In an ensemble, the driver calls Suspend, Lead, Learn, ReadOnly, Commit,
+// Isolated and the methods that deliver other servers' messages from one goroutine, the applier. While it does, it
+// holds no lock that a Leadership or an Uplink takes. Any goroutine may call TouchRemote and the exported methods of
+// Leases.
 //
 // # A request is executed at most once
 //
@@ -52,7 +53,7 @@ type role interface {
 
 func (p *Pipeline) role() role { return *p.current.Load() }
 
-// Suspend switches to the electing role. Commit may still be called.
+// Suspend switches to the electing role, in which requests wait for the next leader. Commit may still be called.
 func (p *Pipeline) Suspend() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -79,8 +80,8 @@ func (p *Pipeline) suspend() *electing {
 }
 
 // Lead makes the server the leader of a new epoch, given as its zxid with counter 0. All earlier transactions must have
-// been passed to Commit. Session timeouts restart now, or at time grace if that is later. If endsSessions is set, the
-// leader's first writes close all sessions.
+// been passed to Commit. Session timeouts restart now, or at timeoutsStartAt if that is later. If endsSessions is set,
+// the leader's first writes close all sessions.
 func (p *Pipeline) Lead(leadership Leadership, epoch proto.Zxid, timeoutsStartAt time.Duration, endsSessions bool) {
 	l := newLeader(p, leadership, epoch)
 	l.endsSessions = endsSessions
@@ -100,6 +101,7 @@ func (p *Pipeline) Lead(leadership Leadership, epoch proto.Zxid, timeoutsStartAt
 // been passed to Commit. relayed means that up leads to an observer master.
 func (p *Pipeline) Learn(up Uplink, epoch proto.Zxid, relayed bool) {
 	p.changeRole(&learner{p: p, up: up}, 0, func() {
+		// The same epoch as before means that only the connection broke: see "A request is executed at most once".
 		if p.epoch == epoch && (relayed || p.relayed) {
 			p.changeRelay()
 		}
@@ -126,7 +128,7 @@ func (p *Pipeline) ReadOnly() {
 	})
 }
 
-// Disconnect is Pause for a server that will never get a leader again. It also disconnects all clients.
+// Disconnect is Suspend for a server that will never get a leader again. It also disconnects all clients.
 func (p *Pipeline) Disconnect(why string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,8 +138,8 @@ func (p *Pipeline) Disconnect(why string) {
 }
 
 // changeRole starts a term of next, and hands it every request and handshake that has been waiting. It all happens
-// under p.mu, so no new write can overtake the resent ones. between runs after the old term has ended and before the
-// new one starts, to drop what must not be resent. grace is as for Lead.
+// under p.mu, so no new write can overtake the resent ones. dropUnsendable runs between the two terms, to drop the
+// clients whose requests must not be resent. timeoutsStartAt is as for Lead.
 func (p *Pipeline) changeRole(next role, timeoutsStartAt time.Duration, dropUnsendable func()) {
 	defer next.flush()
 	p.mu.Lock()
@@ -158,8 +160,9 @@ func (p *Pipeline) changeRole(next role, timeoutsStartAt time.Duration, dropUnse
 		l.endAllSessions()
 	}
 
-	// Collect the pending requests in queue order, and send them again.
-	again := p.proposals.findPendingCreates(false, anyRequest) // first, so that an upgrade precedes the write that needs it
+	// Collect the pending requests in queue order, and send them again. The createSessions come first, so that an
+	// upgrade precedes the write that needs it.
+	again := p.proposals.findPendingCreates(false, anyRequest)
 	for _, c := range p.clients.all() {
 		if c.detached.Load() || c.revoked.Load() {
 			c.drop("")
@@ -200,7 +203,7 @@ func (p *Pipeline) forgetProposals() {
 }
 
 // EnforceDigest returns the result of the last digest comparison, and disconnects all clients after a mismatch. ok is
-// false during an election. The applier calls it after Commit, Learn, Lead and DigestChecker.Guard.
+// false during an election. The applier calls it after Commit, Learn, Lead and SetRefuseOnMismatch.
 func (p *Pipeline) EnforceDigest() (_ DigestResult, ok bool) {
 	p.digests.publish(p.tree.Shows())
 	if p.suspended.Load() {

@@ -164,8 +164,11 @@ func (r *role) contact(c zab.Lease) {
 		r.applier.then(0, func() { r.opt.Pipeline.OfferKeeper(c.Keeper) })
 	}
 	r.opt.Pipeline.Leases().Set(pipeline.LeaderContact{
-		LeaderValidAt: c.Heard, LeadingEpoch: c.Leads, TotalPause: c.Paused, UndecidedSpan: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore, ReportsAckedFrom: c.Since, ReportsAckedUpTo: c.Received,
-		PauseStart: c.VouchedSince, PauseEnd: c.Vouched, GracePeriod: zab.Respite * r.opt.Zab.Tick, ClientsShouldMove: c.Away,
+		LeaderValidAt: c.Heard, LeadingEpoch: c.Leads, TotalPause: c.Paused,
+		UndecidedSpan: c.Unsettled, NoExpiryBefore: c.NoExpiryBefore,
+		ReportsAckedFrom: c.Since, ReportsAckedUpTo: c.Received,
+		PauseStart: c.VouchedSince, PauseEnd: c.Vouched,
+		GracePeriod: zab.Respite * r.opt.Zab.Tick, ClientsShouldMove: c.Away,
 	})
 	if c.Away {
 		r.silenceAt = 0

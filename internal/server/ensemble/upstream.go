@@ -12,7 +12,7 @@ import (
 
 // upstream is a serving learner's connection to its leader or observer master, and its
 // pipeline.Uplink. Requests sent after the link has ended are dropped; the pipeline sends them
-// again to the next leader.
+// again in a new epoch, and otherwise disconnects their clients.
 //
 // Answers to SYNC and REVALIDATE name no recipient, but come in order. An observer master also
 // asks for its observers, so upstream records each asker. mu keeps the records in the order of
