@@ -33,7 +33,7 @@ type electionOptions struct {
 // Safety does not depend on the election, because discovery stops a leader that lacks a quorum's newest history
 // (docs/protocol/quorum.md#discovery). So it may wait less than Apache ZooKeeper's, as long as servers still agree at
 // the first attempt. Both wait briefly (finalize) after reaching a quorum, in case a better vote is in flight. This
-// election differs in four ways:
+// election's timing differs in four ways:
 //
 //   - It skips the wait when all candidates support the same vote (canSkipWait). Within a round, votes
 //     only improve and each originates at its candidate, so no better one can exist. It does not wait

@@ -11,7 +11,7 @@ import (
 )
 
 // serveInput passes the socket's next bytes to the pipeline. The caller must
-// propose the writes that r has gathered, and flush the replies.
+// submit the writes that r has gathered, and flush the replies.
 func (c *conn) serveInput(r *pipeline.Reader, data []byte) {
 	if c.in.granted > 0 {
 		c.client.SetAwaitingFrame(false)

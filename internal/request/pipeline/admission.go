@@ -23,8 +23,8 @@ type Limits struct {
 	LargeMax        int64         // bounds the bytes of large requests in flight; 0 admits none
 }
 
-// admission holds the current limits and counts what admitted requests use of them. It never blocks: the waiting is in
-// gates.go. Any goroutine may use it.
+// admission holds the current limits and counts what admitted requests use of them. Its own methods never block;
+// readers wait for its counters in gates.go. Any goroutine may use it.
 type admission struct {
 	limits atomic.Pointer[activeLimits]
 	rules  limiter.Limiter

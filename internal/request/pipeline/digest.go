@@ -37,7 +37,8 @@ type DigestChecker struct {
 
 	expected atomic.Pointer[Digest] // the leader's digest from UPTODATE; see Expect
 
-	// The applier owns these. In zxid order, comparedAt and unchangedSince are at most tree.Zxid.
+	// The applier owns these, except while Restore replaces the tree.
+	// In zxid order, comparedAt and unchangedSince are at most tree.Zxid.
 	tree           Digest     // the last applied zxid, and the tree's digest
 	comparedAt     proto.Zxid // zxid of the last comparison
 	unchangedSince proto.Zxid // only error transactions have followed this one

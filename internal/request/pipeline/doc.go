@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package pipeline takes each client request from its frame to its response. Responses leave in request order,
-// except those to pings and authentication. A read never waits for another session's writes to commit.
+// except those to pings and authentication. A read waits for another session's writes only if a limit in gates.go
+// holds it back.
 // docs/internals/architecture.md lists the steps of a read and a write, and the lock order.
 //
 // # Terms

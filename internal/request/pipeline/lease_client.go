@@ -11,8 +11,9 @@ import (
 
 // This file keeps a server from serving a session that the leader may have expired. Every response tells a client that
 // its session is alive, and so that it still holds its locks. Each client therefore has a lease: a time before which no
-// leader can expire its session (docs/internals/consensus.md#leases). Once the lease has expired, the client gets no
-// more responses, and the lease is never renewed. lease_renewal.go extends the leases.
+// leader can expire its session (docs/internals/consensus.md#leases). Once the lease has expired, the reader admits
+// no more of the client's requests, and dropUnconfirmed disconnects it. lease_renewal.go extends the leases that have
+// not expired.
 
 // clientLease is the lease of one client.
 type clientLease struct {

@@ -51,7 +51,7 @@ func (m *Memory) Reported(from int64, f MemoryReport) {
 	m.reviewReports()
 }
 
-// reviewReports drops expired reports and updates m.learner. m.mu is held.
+// reviewReports drops expired reports and updates m.learnerBytes. m.mu is held.
 func (m *Memory) reviewReports() {
 	maps.DeleteFunc(m.reports, func(_ int64, r learnerMemory) bool { return m.srv.now()-r.at > reportLifetime })
 	var most int64
