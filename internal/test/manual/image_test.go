@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,8 +29,12 @@ func playInImage(t *testing.T) {
 	t.Run("Restore to a point in time", func(t *testing.T) { goBackInImage(newImageDrill(t, recoverPage)) })
 	t.Run("Roll back a subtree with SASL", func(t *testing.T) { rollBackWithSASL(newImageDrill(t, recoverPage)) })
 	t.Run("Fail over to another data center", func(t *testing.T) { loseSiteInImage(newImageDrill(t, sitePage)) })
+	// These limit a client by its certificate, and compose.yaml has no TLS. The stage remedies plays them on hosts.
+	needTLS := []string{"Choose an application's limits", "Set or raise a limit", "Too many sessions"}
 	for heading, play := range complaints {
-		t.Run(heading, func(t *testing.T) { newImageDrill(t, applicationsPage).run(heading, play) })
+		if !slices.Contains(needTLS, heading) {
+			t.Run(heading, func(t *testing.T) { newImageDrill(t, applicationsPage).run(heading, play) })
+		}
 	}
 }
 
