@@ -33,13 +33,13 @@ func readNotices(env []string) (notices []notice, err error) {
 	if err != nil {
 		return nil, err
 	}
-	seen := map[string]bool{}
+	seen := map[[2]string]bool{} // by module too: go list can give a package that Go vendors the root of that module
 	for _, line := range slices.Sorted(strings.Lines(list)) {
 		fields := strings.Split(strings.TrimSpace(line), "|")
 		module, root := fields[0], fields[1]
 		var dirs []string
-		for dir := fields[2]; len(dir) >= len(root) && !seen[dir]; dir = filepath.Dir(dir) {
-			seen[dir] = true
+		for dir := fields[2]; len(dir) >= len(root) && !seen[[2]string{module, dir}]; dir = filepath.Dir(dir) {
+			seen[[2]string{module, dir}] = true
 			dirs = append(dirs, dir)
 		}
 		for _, dir := range slices.Backward(dirs) { // the module's own licence comes first
