@@ -2,6 +2,11 @@
 
 package storage
 
+import "errors"
+
+// ErrFilesInUse means that a purge or a restore is changing the files, which can take long.
+var ErrFilesInUse = errors.New("storage: files are being removed or replaced")
+
 // Allowance is how many bytes the disks allow for the files that a purge must retain.
 // See docs/internals/decisions/0008-snapshots-of-large-trees.md.
 type Allowance struct {
@@ -11,7 +16,9 @@ type Allowance struct {
 
 // Allowance measures the disks. Files that Purge would remove count as free, because a full disk triggers a purge.
 func (s *Store) Allowance() (Allowance, error) {
-	s.purging.Lock() // or a file could count both as purgeable and as free space
+	if !s.purging.TryLock() { // without the lock, a file could count both as purgeable and as free space
+		return Allowance{}, ErrFilesInUse
+	}
 	defer s.purging.Unlock()
 	logs, _, err := s.list(s.logDir, logPrefix)
 	if err != nil {

@@ -3,6 +3,7 @@
 package replica
 
 import (
+	"errors"
 	"math"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 // measureDisks updates the allowance, so that the log's goroutine need not wait for the file system.
 func (s *Snapshotter) measureDisks() {
 	allowance, err := s.store.Allowance()
+	if errors.Is(err, storage.ErrFilesInUse) && s.allowance.Load() != nil {
+		return // the last result stays until the next check
+	}
 	if err != nil { // some systems do not report their free space
 		allowance = storage.Allowance{Log: math.MaxInt64}
 	}
