@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,16 +34,22 @@ const (
 )
 
 // stageFunctions has the functions with which the stages begin. A sample counts for the innermost
-// one in its stack. The last release has them too, so that it can be compared.
+// one in its stack.
 var stageFunctions = map[string]stage{
-	"paddock/internal/request/pipeline.(*Pipeline).submit": preparing,
+	"paddock/internal/request/pipeline.(*Pipeline).submit":             preparing,
+	"paddock/internal/request/pipeline.(*Pipeline).ProposeForwarded":   decodingForwarded,
+	"paddock/internal/request/pipeline.(*leader).proposeWithoutClient": preparingForwarded,
+	"paddock/internal/server/replica.(*Single).write":                  logging,
+	"paddock/internal/server/ensemble.(*disk).work":                    logging,
+	"paddock/internal/request/pipeline.(*Pipeline).Commit":             applying,
+	"paddock/internal/request/pipeline.(*notifier).flush":              answering,
+	"paddock/internal/server/ensemble.runLoop":                         consensus,
+}
+
+// releaseStageFunctions has the names that differ in the last release, so that it can be compared.
+var releaseStageFunctions = map[string]stage{
 	"paddock/internal/request/pipeline.(*Pipeline).Remote": decodingForwarded,
 	"paddock/internal/request/pipeline.(*leader).submit":   preparingForwarded,
-	"paddock/internal/server/replica.(*Single).write":      logging,
-	"paddock/internal/server/ensemble.(*disk).work":        logging,
-	"paddock/internal/request/pipeline.(*Pipeline).Commit": applying,
-	"paddock/internal/request/pipeline.(*notifier).flush":  answering,
-	"paddock/internal/server/ensemble.runLoop":             consensus,
 }
 
 // stageTimes has an amount of CPU time for each stage.
@@ -58,7 +65,8 @@ func (t stageTimes) addSamples(p *profile.Profile) {
 func stageOf(s *profile.Sample) stage {
 	for _, at := range s.Location {
 		for _, line := range at.Line {
-			if found, ok := stageFunctions[line.Function.Name]; ok {
+			found := cmp.Or(stageFunctions[line.Function.Name], releaseStageFunctions[line.Function.Name])
+			if found != "" {
 				return found
 			}
 		}
