@@ -131,8 +131,9 @@ var sets = map[string][]phase{
 		{3, 3, []scenario{failover(10_000), failover(200_000)}},
 	},
 	"tls": {
-		{1, 3, rehearsed(overTLS(read), read, overTLS(readDeep), overTLS(write), write, overTLS(writeDeep), overTLS(churn))},
+		{1, 3, rehearsed(overTLS(read), overTLS(readDeep), overTLS(write), overTLS(writeDeep), overTLS(churn))},
 		{1, 1, []scenario{overTLS(idleSessions(2000))}},
+		{1, 3, rehearsed(read, write)}, // in their own phase, because servers with TLS require the certificate
 	},
 	"recovery": {{0, 1, []scenario{recovery(100_000), million}}},
 	"multi": {
@@ -144,7 +145,8 @@ var sets = map[string][]phase{
 	"stages":          {{1, 3, []scenario{serialStages(1_000_000)}}},
 	"stages-ensemble": {{3, 3, []scenario{serialStages(1_000_000)}}},
 	"regress": {
-		{1, 1, []scenario{readDeep, write, writeDeep, createDelete, multi, smallClickHouse}},
+		{1, 1, []scenario{readDeep, writeAlone, write, writeDeep, createDelete, multi, smallClickHouse}},
+		{1, 1, []scenario{overTLS(readDeep)}},
 		{0, 1, []scenario{recovery(regressZnodes)}},
 		{3, 1, []scenario{mixed, write, writeDeep, multi, away(regressZnodes, time.Second)}},
 		{3, 1, []scenario{allocations(100_000)}}, // in its own phase, because it enables the admin server

@@ -172,6 +172,14 @@ func TestTLS(t *testing.T) {
 			t.Errorf("%s: %v, %+v", sc.name, err, metrics)
 		}
 	}
+
+	anonymous, err := dial(s.addrs()[0], session{}, patience)
+	must(t, err)
+	defer anonymous.close()
+	spec := load.Spec{}.WithDefaults()
+	if err := anonymous.get(spec.Key(0)); err != errNoAuth {
+		t.Errorf("a read without the certificate: got %v, want NoAuth", err)
+	}
 }
 
 func TestEchoNeedsAMajority(t *testing.T) {

@@ -201,6 +201,9 @@ func (s *system) start(n int) error {
 			return err
 		}
 	}
+	if s.isIsolated() {
+		return s.restrictRoot()
+	}
 	return nil
 }
 
@@ -218,6 +221,9 @@ func (s *system) config(srv *server) (string, error) {
 			return "", err
 		}
 		config += lines
+	}
+	if s.isIsolated() {
+		config += "acl.subtrees=/*\n" // Apache's server ignores it
 	}
 	if len(s.servers) == 1 {
 		return config, nil

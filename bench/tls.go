@@ -18,6 +18,25 @@ func overTLS(sc scenario) scenario {
 	}}
 }
 
+// isIsolated reports whether only the client's certificate may use the workloads' znodes. The production guide
+// combines this with TLS.
+func (s *system) isIsolated() bool { return s.hasTLS && s.kind == zooKeeper && len(s.servers) > 0 }
+
+// restrictRoot creates the ancestor of all the workloads' znodes, with an ACL for the client's certificate.
+func (s *system) restrictRoot() error {
+	const root = "/zkb"
+	c, err := dial(s.secure().addrs()[0], session{}, patience)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	err = c.ensure(root)
+	if err != nil {
+		return err
+	}
+	return c.call(buffer{}.setACL(1, []byte(root), ownerACL))
+}
+
 // A tlsLayer encrypts the bytes of a conn. It does no I/O, so the loop still makes
 // one read and one write for each ready socket.
 type tlsLayer struct {

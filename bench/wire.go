@@ -16,6 +16,7 @@ const (
 	opExists       = 3
 	opGetData      = 4
 	opSetData      = 5
+	opSetACL       = 7
 	opGetChildren  = 8
 	opPing         = 11
 	opGetChildren2 = 12
@@ -43,6 +44,7 @@ type code int32
 
 const (
 	errNoNode        code = -101
+	errNoAuth        code = -102
 	errNodeExists    code = -110
 	errQuotaExceeded code = -125
 )
@@ -119,6 +121,13 @@ func (b buffer) set(xid int32, path, data []byte) buffer {
 }
 
 var openACL = buffer{}.int(1).int(31).bytes([]byte("world")).bytes([]byte("anyone"))
+
+// ownerACL gives all permissions to the identities of the connection that sets it.
+var ownerACL = buffer{}.int(1).int(31).bytes([]byte("auth")).bytes(nil)
+
+func (b buffer) setACL(xid int32, path []byte, acl buffer) buffer {
+	return append(b.request(xid, opSetACL).bytes(path), acl...).int(anyVersion).end(len(b))
+}
 
 func (b buffer) create(xid int32, path, data []byte, flags int32) buffer {
 	return b.request(xid, opCreate).znode(path, data, flags).end(len(b))
