@@ -46,7 +46,7 @@ var stageFunctions = map[string]stage{
 	"paddock/internal/server/ensemble.runLoop":                         consensus,
 }
 
-// releaseStageFunctions has the names that differ in the last release, so that it can be compared.
+// releaseStageFunctions has 0.11.0's names for the functions renamed since, so that it can be profiled too.
 var releaseStageFunctions = map[string]stage{
 	"paddock/internal/request/pipeline.(*Pipeline).Remote": decodingForwarded,
 	"paddock/internal/request/pipeline.(*leader).submit":   preparingForwarded,

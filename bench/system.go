@@ -201,8 +201,8 @@ func (s *system) start(n int) error {
 			return err
 		}
 	}
-	if s.isIsolated() {
-		return s.restrictRoot()
+	if s.isIsolated() && len(s.servers) > 0 {
+		return s.restrictWorkloadRoot()
 	}
 	return nil
 }

@@ -18,12 +18,11 @@ func overTLS(sc scenario) scenario {
 	}}
 }
 
-// isIsolated reports whether only the client's certificate may use the workloads' znodes. The production guide
-// combines this with TLS.
-func (s *system) isIsolated() bool { return s.hasTLS && s.kind == zooKeeper && len(s.servers) > 0 }
+// isIsolated reports whether the servers use acl.subtrees. As in the production guide, it is on whenever TLS is.
+func (s *system) isIsolated() bool { return s.hasTLS && s.kind == zooKeeper }
 
-// restrictRoot creates the ancestor of all the workloads' znodes, with an ACL for the client's certificate.
-func (s *system) restrictRoot() error {
+// restrictWorkloadRoot creates the ancestor of all the workloads' znodes, with an ACL for the client's certificate.
+func (s *system) restrictWorkloadRoot() error {
 	const root = "/zkb"
 	c, err := dial(s.secure().addrs()[0], session{}, patience)
 	if err != nil {
