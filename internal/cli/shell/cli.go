@@ -179,14 +179,14 @@ func (s *shell) parse(cmd *command, words []string) (*arguments, error) {
 	if readsValue && len(a.words) > 0 {
 		a.words = slices.Insert(a.words, 1, "") // the place of the value
 	}
+	if len(a.words) > cmd.max && strings.HasPrefix(a.words[cmd.max], "#") {
+		return nil, s.withAdvice(badf("%s", cmd.usage()), commentAdvice)
+	}
 	if cmd.value && !readsValue && len(a.words) > cmd.max {
 		return nil, hintError{errUsage, quoteHint}
 	}
 	if cmd.name == "history" && len(a.words) > 0 {
 		return nil, hintError{errUsage, "To list the changes to a znode, run `paddock history PATH` outside the shell."}
-	}
-	if len(a.words) > cmd.max && strings.HasPrefix(a.words[cmd.max], "#") {
-		return nil, hintError{errUsage, "There are too many arguments. Put a comment on its own line."}
 	}
 	if len(a.words) < cmd.min || len(a.words) > cmd.max {
 		return nil, errUsage

@@ -36,6 +36,8 @@ const (
 	loginHint = "Log in with `addauth digest USER:PASSWORD`, or with -auth-file FILE before the command."
 
 	programHint = "Put -- between the path and the program, as in /locks/a -- echo hi."
+
+	commentAdvice = "There are too many arguments. Put a comment on its own line, or quote a value with spaces."
 )
 
 // codeHints are the remedies that do not depend on the command.

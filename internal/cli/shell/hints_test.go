@@ -49,7 +49,6 @@ func TestHints(t *testing.T) {
 			"set /a -x":                                 "Put -- before",
 			"ls":                                        "`ls --help`",
 			"history /a":                                "`paddock history PATH`",
-			"setAcl /a auth::cdrwa # comment":           "Put a comment on its own line",
 			"listquota /a":                              "`setquota` sets",
 			"delquota /a":                               "`setquota` sets",
 			"setquota -n 1 /none":                       "`create -p /none`",

@@ -41,6 +41,8 @@ func TestAScriptStoresAWholeValueOrNothing(t *testing.T) {
 		{"a quoted connect", "set /a 'x\nconnect b:1\n#'\n", "x\nconnect b:1\n#", "old", "like the command connect", 0},
 		{"a quoted reconfig", "set /a 'x\nreconfig -remove 3'\n", "x\nreconfig -remove 3", "old", "like the command reconfig", 0},
 		{"prose", "set /a 'x\nversion 2\nset it up'\n", "x\nversion 2\nset it up", "old", "", 0},
+		{"a comment after a value", "set /a x # comment\n", "old", "old", "too many arguments", 1},
+		{"a comment after an ACL", "setAcl /a world:anyone:r # comment\n", "old", "old", "too many arguments", 1},
 		{"a final backslash", "set /a x\\\r\nset /b y\n", "old", "old", "line 1: A backslash does not continue", 1},
 		{"UTF-16 that is cut off", testutil.UTF16("set /b x\nset /a who") + "l", "old", "x", "UTF-16", 1},
 	} {
