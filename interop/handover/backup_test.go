@@ -32,7 +32,7 @@ func TestBackupOfReference(t *testing.T) {
 	run("backup=incremental", "backup", "--fast", "--from", cfg, backup)
 	p.end(syscall.SIGKILL)
 	must(t, os.RemoveAll(filepath.Join(p.dir, "data")))
-	run("restored=", "restore", "--from", backup, "--to", cfg)
+	run("restored=", "restore", "--expire-sessions=false", "--from", backup, "--to", cfg)
 	p.start(kinds[0])
 	sameTree(t, "after the restore", before, readTree(t, p.addr))
 	c.verify(t)
@@ -40,13 +40,13 @@ func TestBackupOfReference(t *testing.T) {
 
 	p.end(syscall.SIGKILL)
 	must(t, os.RemoveAll(filepath.Join(p.dir, "data")))
-	run("sessions=0", "restore", "--expire-sessions", "--from", backup, "--to", cfg)
+	run("sessions=0", "restore", "--from", backup, "--to", cfg)
 	p.start(kinds[0])
 	after := readTree(t, p.addr)
 	for path := range before {
 		ephemeral := strings.HasSuffix(path, "/e") || strings.HasSuffix(path, "/e2")
 		if _, exists := after[path]; exists == ephemeral {
-			t.Errorf("after --expire-sessions, %s exists: %t", path, exists)
+			t.Errorf("after a restore, %s exists: %t", path, exists)
 		}
 	}
 	p.checkDigest(kinds[0])
