@@ -15,7 +15,6 @@ x-server: &server
 
 x-environment: &environment
   ZOO_SERVERS: server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
-  ZOO_AUTOPURGE_PURGEINTERVAL: "1"
   ZOO_4LW_COMMANDS_WHITELIST: conf,cons,diag,hash,mntr,srvr # for paddock doctor
   ZOO_CFG_EXTRA: admin.operatorsOnly=true # or any container on this network could download all data
 

@@ -56,8 +56,6 @@ spec:
               value: paddock
             - name: ZOO_DATA_LOG_DIR
               value: /data
-            - name: ZOO_AUTOPURGE_PURGEINTERVAL
-              value: "1"
             - name: ZOO_4LW_COMMANDS_WHITELIST
               value: srvr,ruok,mntr
             # DNS may still have the address of the previous pod. Not every cluster enforces the network policy.

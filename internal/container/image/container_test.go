@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/config"
 )
@@ -17,7 +18,7 @@ func (e environment) get(name string) string { return e[name] }
 
 func TestConfiguration(t *testing.T) {
 	const defaults = `dataDir=/data dataLogDir=/datalog tickTime=2000 initLimit=5 syncLimit=2
-		autopurge.purgeInterval=0 maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true `
+		maxClientCnxns=60 standaloneEnabled=true admin.enableServer=true autopurge.history=3650d `
 	for name, tc := range map[string]struct {
 		env  environment
 		want string
@@ -36,6 +37,29 @@ func TestConfiguration(t *testing.T) {
 	} {
 		if got, want := configuration(tc.env.get), strings.Join(strings.Fields(tc.want), "\n")+"\n"; got != want {
 			t.Errorf("%s: got\n%swant\n%s", name, got, want)
+		}
+	}
+}
+
+func TestRetention(t *testing.T) {
+	const day = 24 * time.Hour
+	for env, want := range map[string]struct{ interval, history time.Duration }{
+		"":                                               {time.Hour, 3650 * day},
+		"ZOO_AUTOPURGE_PURGEINTERVAL=0":                  {0, day},
+		"ZOO_AUTOPURGE_PURGEINTERVAL=2":                  {2 * time.Hour, day},
+		"ZOO_AUTOPURGE_SNAPRETAINCOUNT=5":                {time.Hour, 0},
+		"ZOO_AUTOPURGE_RETAIN_COUNT=5":                   {time.Hour, 0},
+		"ZOO_CFG_autopurge_history=2d":                   {time.Hour, 2 * day},
+		"ZOO_CFG_EXTRA=autopurge.snapRetainCount=5":      {time.Hour, 0},
+		"KAFKA_OPTS=-Dzookeeper.autopurge.history=7d":    {time.Hour, 7 * day},
+		"JVMFLAGS=-Dzookeeper.autopurge.purgeInterval=0": {time.Hour, 3650 * day}, // only zoo.cfg sets that key
+	} {
+		_, cfg, err := load(t, []string{env})
+		if err != nil {
+			t.Fatalf("%s: %v", env, err)
+		}
+		if cfg.PurgeInterval != want.interval || cfg.History != want.history {
+			t.Errorf("%s: purges every %v and keeps %v, want %v", env, cfg.PurgeInterval, cfg.History, want)
 		}
 	}
 }

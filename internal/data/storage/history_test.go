@@ -148,6 +148,19 @@ func TestHistoryYieldsToRoom(t *testing.T) {
 	}
 }
 
+func TestTenYearsOfHistoryPromiseADay(t *testing.T) {
+	disk := &sizedDisk{size: 1_600_000, free: 1 << 39}
+	s, said := hourly(t, disk, 50)
+	s.opt.History = 3650 * 24 * time.Hour
+	if snapshots, _ := trimmed(t, s, hour(50)); snapshots[0] == 0 || s.Reach().Cut || said.Len() > 0 {
+		t.Errorf("with room for more than a day: snapshots %v, %+v; %s", snapshots, s.Reach(), said)
+	}
+	disk.size = 530_000
+	if snapshots, _ := trimmed(t, s, hour(50)); !s.Reach().Cut {
+		t.Errorf("with room for less than a day: snapshots %v, %+v", snapshots, s.Reach())
+	}
+}
+
 func TestFullDiskTakesAllHistory(t *testing.T) {
 	s, _ := hourly(t, &sizedDisk{size: 1 << 40, free: 1 << 39}, 10)
 	s.makeRoom(errFound)
