@@ -134,11 +134,12 @@ func TestFirstStartWarnsOfVolumesWithoutAName(t *testing.T) {
 	const named = "::/docker/volumes/zk_data/_data"
 	anonymous := "::/docker/volumes/" + strings.Repeat("5e", 32) + "/_data"
 	for name, tc := range map[string]struct{ mounts, file, want string }{
-		"only the data has a name": {mounts: "/data" + named + " /datalog" + anonymous, want: "lose the data in /datalog:"},
-		"no name":                  {mounts: "/data" + anonymous + " /datalog" + anonymous, want: "lose the data in /data and /datalog:"},
-		"both have names":          {mounts: "/data" + named + " /datalog" + named + " /logs" + anonymous},
-		"an unused volume":         {mounts: "/bitnami" + named + " /data" + anonymous + " /datalog" + anonymous},
-		"a second start":           {mounts: "/data" + named + " /datalog" + anonymous, file: "/data/version-2/snapshot.0"},
+		"only the data has a name":  {mounts: "/data" + named + " /datalog" + anonymous},
+		"only the logs have a name": {mounts: "/data" + anonymous + " /datalog" + named, want: "lose the data in /data:"},
+		"no name":                   {mounts: "/data" + anonymous + " /datalog" + anonymous, want: "lose the data in /data and /datalog:"},
+		"both have names":           {mounts: "/data" + named + " /datalog" + named + " /logs" + anonymous},
+		"an unused volume":          {mounts: "/bitnami" + named + " /data" + anonymous + " /datalog" + anonymous},
+		"a second start":            {mounts: "/data" + named + " /datalog" + anonymous, file: "/data/version-2/snapshot.0"},
 	} {
 		root := withMounts(t, tc.mounts)
 		put(t, root+cmp.Or(tc.file, "/other"), "")
@@ -147,6 +148,49 @@ func TestFirstStartWarnsOfVolumesWithoutAName(t *testing.T) {
 		warnings := strings.Join(s.Warnings, "\n")
 		if err != nil || (warnings == "") != (tc.want == "") || !strings.Contains(warnings, tc.want) {
 			t.Errorf("%s: got %v and the warnings %q, want %q", name, err, warnings, tc.want)
+		}
+	}
+}
+
+func TestLogsStayOnTheOnlyLastingVolume(t *testing.T) {
+	id := strings.Repeat("5e", 32)
+	named, anonymous := "::/docker/volumes/zk/_data", "::/docker/volumes/"+id+"/_data"
+	onlyData := "/data" + named + " /datalog" + anonymous
+	ofContainerd := "/data /datalog::/containerd/io.containerd.grpc.v1.cri/containers/" + id + "/volumes/" + id
+	const snapshot, log = "/data/version-2/snapshot.0 ", "/version-2/log.1"
+	for name, tc := range map[string]struct {
+		mounts, env, files, lastLogDir, want string
+		refused                              bool
+	}{
+		"a first start":          {mounts: onlyData, want: "/data"},
+		"the next container":     {mounts: onlyData, files: snapshot + "/data" + log, want: "/data"},
+		"the next, before a log": {mounts: onlyData, files: snapshot, lastLogDir: "/data", want: "/data"},
+		"a pod":                  {mounts: ofContainerd, want: "/data"},
+		"no volume for logs":     {mounts: "/:overlay /data", want: "/data"},
+		"a directory of its own": {mounts: onlyData, env: "ZOO_DATA_DIR=/data/zk2", want: "/data/zk2"},
+
+		"both have names":  {mounts: "/data" + named + " /datalog" + named, want: "/datalog"},
+		"neither has one":  {mounts: "/data" + anonymous + " /datalog" + anonymous, want: "/datalog"},
+		"no volumes":       {mounts: "/:overlay", want: "/datalog"},
+		"no container":     {mounts: "/ /data", want: "/datalog"},
+		"data in memory":   {mounts: "/data:tmpfs /datalog" + anonymous, want: "/datalog"},
+		"a variable":       {mounts: onlyData, env: "ZOO_DATA_LOG_DIR=/datalog", want: "/datalog"},
+		"a key":            {mounts: onlyData, env: "ZOO_CFG_EXTRA=dataLogDir=/wal", want: "/wal"},
+		"logs in /datalog": {mounts: onlyData, files: snapshot + "/datalog" + log, want: "/datalog"},
+		"lost logs":        {mounts: onlyData, files: snapshot, lastLogDir: "/datalog", want: "/datalog", refused: true},
+		"Apache's, lost":   {mounts: onlyData, files: snapshot, want: "/datalog", refused: true},
+	} {
+		root := withMounts(t, tc.mounts)
+		for _, file := range strings.Fields(tc.files) {
+			put(t, root+file, "")
+		}
+		if tc.lastLogDir != "" {
+			put(t, root+"/data/.paddock.server", fmt.Sprintf(`{"dataDir": "/data", "dataLogDir": %q}`, tc.lastLogDir))
+		}
+		s, cfg := standalone(t, root, tc.env)
+		err := errors.Join(s.checkVolumes(), launch(s, cfg))
+		if cfg.DataLogDir != tc.want || (err != nil) != tc.refused {
+			t.Errorf("%s: the logs go to %s, want %s; error %v", name, cfg.DataLogDir, tc.want, err)
 		}
 	}
 }

@@ -19,6 +19,8 @@ type mount struct {
 	fileSystem string
 }
 
+func (m mount) isVolume() bool { return m.point != "" && m.point != "/" }
+
 // mounts returns the mounts by their mount points.
 func (s *Setup) mounts() map[string]mount {
 	mounts := map[string]mount{}
@@ -69,6 +71,16 @@ func (s *Setup) IsTemporary(dir string) bool {
 
 // anonymousVolume matches the directory in which Docker or Podman keeps a volume without a name.
 var anonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
+
+// imageVolume matches the directory that containerd creates for an image's volume if the pod mounts nothing there.
+var imageVolume = regexp.MustCompile(`/containers/[0-9a-f]{64}/volumes/[0-9a-f]{64}$`)
+
+// endsWithContainer reports whether dir is in the container's own file system, or on a volume that nobody has named.
+func (s *Setup) endsWithContainer(dir string) bool {
+	m := s.mountOf(dir)
+	inOwnLayer := !m.isVolume() && m.fileSystem == "overlay"
+	return inOwnLayer || anonymousVolume.MatchString(m.source) || imageVolume.MatchString(m.source)
+}
 
 // warnOfAnonymousVolumes adds a warning if the next container of a Compose service would not get one of dirs.
 func (s *Setup) warnOfAnonymousVolumes(dirs ...string) {
