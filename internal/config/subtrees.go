@@ -5,6 +5,7 @@ package config
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"paddock/internal/consensus/quorum"
@@ -42,6 +43,8 @@ func checkSubtree(pattern string) string {
 		return form + ": remove the quotes"
 	case strings.Contains(path, " "):
 		return form + ": a path must not contain a space"
+	case strings.Contains(path, "#"):
+		return form + ": a path must not contain #, and a comment needs its own line"
 	case !strings.HasPrefix(path, "/"):
 		return form + ": a path must start with /"
 	case strings.HasSuffix(path, "/"):
@@ -52,4 +55,28 @@ func checkSubtree(pattern string) string {
 		return form + ": " + znodepath.Problem(path)
 	}
 	return ""
+}
+
+// DroppedSubtree returns an entry of the earlier values of acl.subtrees that the last value does not list, or "".
+// An empty last value drops nothing by mistake, because it turns the setting off.
+func DroppedSubtree(earlier []string, last string) string {
+	kept := quorum.SplitList(last)
+	if len(kept) == 0 {
+		return ""
+	}
+	for _, entry := range quorum.SplitList(strings.Join(earlier, ",")) {
+		withSiblings := entry[:strings.LastIndexByte(entry, '/')+1] + "*"
+		if !slices.Contains(kept, entry) && !slices.Contains(kept, withSiblings) {
+			return entry
+		}
+	}
+	return ""
+}
+
+// refuseDroppedSubtree refuses a line that was probably meant to add to the earlier lines, which it replaces.
+func (l *loader) refuseDroppedSubtree(s setting, earlier []string) {
+	if dropped := DroppedSubtree(earlier, s.value); dropped != "" {
+		l.refuse(s.origin, s.key, s.value, "replaces an earlier line, which would leave "+printable(dropped)+
+			" unprotected: write one comma-separated list")
+	}
 }

@@ -86,7 +86,7 @@ func (c *Container) Load(src config.Source) (*config.Config, error) {
 func (c *Container) load(src config.Source) (*config.Config, error) {
 	cfg, err := shellenv.LoadConfig(src)
 	if err != nil {
-		return cfg, err
+		return cfg, c.setup.Refuse(err)
 	}
 	if err := c.setup.Check(cfg); err != nil {
 		return cfg, classify(err)

@@ -37,10 +37,10 @@ func load(t *testing.T, environ []string) (*Setup, *config.Config, error) {
 		return nil, nil, err
 	}
 	cfg, err := config.Load(config.Source{File: file, Base: s.Defaults(), Env: s.Get})
-	if err == nil {
-		err = s.Check(cfg)
+	if err != nil {
+		return s, cfg, s.Refuse(err)
 	}
-	return s, cfg, err
+	return s, cfg, s.Check(cfg)
 }
 
 const quorumUsers = " ZOO_QUORUM_SERVER_USERS=q ZOO_QUORUM_SERVER_PASSWORDS=hush ZOO_QUORUM_LEARNER_USER=q ZOO_QUORUM_LEARNER_PASSWORD=hush"

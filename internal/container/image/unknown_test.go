@@ -51,6 +51,7 @@ func TestNearMissesOfSecurity(t *testing.T) {
 		extra + "acl.subtrees=/a+,/b":                   "a space ends a setting",
 		extra + "acl.subtrees=+/a":                      "a space ends a setting",
 		extra + "acl.subtrees+=+/a":                     "a space ends a setting",
+		extra + "acl.subtrees=/a+acl.subtrees=/b":       "more than once, which would leave /a unprotected",
 		"ZOO_SKIP_ACL=false":                            "the key skipACL,",
 		"ZOO_DISABLE_AUTH=0":                            "ZOO_DISABLE_AUTH is not supported",
 		"ZOO_DISABLE_ANONYMOUS=yes":                     "ZOO_DISABLE_ANONYMOUS is not supported",

@@ -27,6 +27,7 @@ func TestConfiguration(t *testing.T) {
 		{"single server with the keys of an ensemble", "", "", ""},
 		{"member", "1", three, ""},
 		{"key for the JVM", "", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", ""},
+		{"a misspelled list", "", "acl.subtree=/a", "error config .* if you mean the key acl.subtrees"},
 		{"retention by count", "", "autopurge.snapRetainCount=5", "note config .* limits undo and history to the last 5 snapshots"},
 		{"retention by count and time", "", "autopurge.snapRetainCount=5 autopurge.history=24", ""},
 		{"a count without purges", "", "autopurge.snapRetainCount=5 autopurge.purgeInterval=0", ""},
