@@ -135,9 +135,37 @@ func TestNewSingleServerBeginsWithBackup(t *testing.T) {
 			must(t, os.Rename(backup, late))
 			p.hold("kept", 1)
 			p.create(1, "/later")
+			p.env = append(p.env, "ZOO_RESTORE_AT=invalid") // only a first start reads it
 			p.roll(1)
 			p.hold("kept, later", 1)
 		})
+	}
+}
+
+func TestRestoreAtFirstStartEndsSessions(t *testing.T) {
+	p := newPods(t, 1)
+	p.found(1)
+	ctx, holder := p.client(1)
+	_, err := holder.Create(ctx, "/lock", nil, zk.OpenACL, zk.Ephemeral)
+	must(t, err)
+	backup := p.backup(1)
+	holder.Close()
+	p.lose(1)
+
+	p.env = []string{"ZOO_RESTORE_FROM=" + backup}
+	p.start(1)
+	p.hold("kept", 1)
+}
+
+func TestRefusedContainerLeavesNoSettings(t *testing.T) {
+	p := newPods(t, 1)
+	p.env = []string{"ZOO_CFG_acl_subtrees=/a#b"}
+	cmd := p.command(1)
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 {
+		t.Fatalf("%v: %s", cmd.ProcessState, out)
+	}
+	if text, err := os.ReadFile(p.all[1].dir + "/conf/zoo.cfg"); err == nil {
+		t.Errorf("this file would win over the corrected variables:\n%s", text)
 	}
 }
 
