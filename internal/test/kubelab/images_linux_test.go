@@ -19,6 +19,7 @@ const (
 	earlierImage  = "paddock:earlier"  // of the release be64646
 	previousImage = "paddock:previous" // of e7dcb21, the first release with the chart
 	recentImage   = "paddock:recent"   // of the release 57d4032
+	lastImage     = "paddock:last"
 
 	firstTag = "paddock:0.1.0" // in the manifests of the first two
 )
@@ -29,6 +30,7 @@ var images = map[string]func(*container) error{
 	earlierImage:        released("earlier"),
 	previousImage:       released("previous"),
 	recentImage:         released("recent"),
+	lastImage:           released("last"),
 	"bitnami/zookeeper": bitnami,
 }
 

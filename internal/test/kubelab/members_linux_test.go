@@ -69,6 +69,17 @@ func TestShrinkWithoutTheLastServer(t *testing.T) {
 	r.settles("the earlier size", 3, 0)
 }
 
+func TestUpgradeLastRelease(t *testing.T) {
+	r := newRelease(t)
+	defer r.startWriters()()
+	r.do(upgrade(lastHelm+"/paddock", quick+",image.tag=last")...)
+	r.settles("the last release", 3, 0)
+	r.do(upgrade(chart, "image.tag=")...)
+	r.settles("this chart", 3, 0)
+	r.do("helm", "rollback", "shop", "1")
+	r.settles("the last release again", 3, 0)
+}
+
 // The servers of the previous chart do not read their StatefulSet, so a shrink in the same upgrade needs the Job.
 func TestUpgradePreviousChart(t *testing.T) {
 	r := newRelease(t)

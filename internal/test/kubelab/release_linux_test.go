@@ -22,7 +22,10 @@ const (
 	quick      = "minReadySeconds=0,preStopSeconds=1"
 )
 
-var previousChart = programs + "/previous-deploy/helm/paddock"
+var (
+	previousChart = programs + "/previous-deploy/helm/paddock"
+	lastHelm      = programs + "/last-deploy/helm" // of the last release
+)
 
 // A release is one ensemble in a namespace of its own. Helm knows it as "shop".
 type release struct {

@@ -70,6 +70,20 @@ func TestTakeOverSingleServer(t *testing.T) {
 	must(t, unless(limit == "384Mi", "the limit of memory is %q", limit))
 }
 
+func TestTakeOverOrphanedPods(t *testing.T) {
+	r := newRelease(t)
+	r.do(upgrade("testdata/bitnami", "auth.client.enabled=true,auth.client.serverUsers=app")...)
+	r.sasl = zk.DigestMD5("app", "made-up")
+	defer r.startWriters()()
+	r.settles("bitnami's chart", 1, 0)
+	r.do("kubectl", "delete", "statefulset", r.name, "--cascade=orphan")
+	r.refuses("auth.client.enabled"+leftOut, "helm", "upgrade", "shop", chart, "--reset-values")
+	r.do(upgrade(chart, quick)...)
+	r.settles("take-over", 1, 0)
+	// Bitnami's servers admit clients that do not log in.
+	must(t, r.session(t.Context(), r.servers()[0], nil, func(c *zk.Client) error { return c.Sync(t.Context(), "/") }))
+}
+
 // The values of older releases have no account of their own, and some leave the user to the image.
 func TestTakeOverWithoutAccountAndUser(t *testing.T) {
 	r := newRelease(t)

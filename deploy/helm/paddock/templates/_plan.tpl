@@ -15,7 +15,7 @@ The plan is what follows from the values and from the release that runs. Templat
   oldResources              the resources of its servers as JSON, also in later upgrades
   hasIDs                    the cluster has admitted pods with a fixed user
   owner                     the user of the running servers, and so of their files; "" if the image or the platform chooses
-  runs                      there is a StatefulSet
+  runs                      there is a StatefulSet, or a pod that it has left
   serves, whole             a voter is ready; all are, and run the present template
 
 Without a cluster, as in "helm template", the plan is that of a new release.
@@ -26,31 +26,32 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- $present := (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-members")).data | default dict -}}
 {{- $ready := dig "status" "readyReplicas" 0 $set | int -}}
-{{- $ours := dig "spec" "template" "metadata" "annotations" "paddock/secrets" "" $set -}}
-{{- if and $ours $present }}{{ $present = include "paddock.running" $set.spec.template | fromYaml | mergeOverwrite $present }}{{ end -}}
+{{- $template := include "paddock.template" . | fromJson -}}
+{{- $ours := dig "metadata" "annotations" "paddock/secrets" "" $template -}}
+{{- if and $ours $present }}{{ $present = include "paddock.running" $template | fromYaml | mergeOverwrite $present }}{{ end -}}
 {{- $plan := dict "present" $present "old" dict "candidates" list "observers" list "oldResources" $present.oldResources -}}
 {{- $size := $present.voters | default 3 -}}
 
-{{- if and $set (not $ours) -}}
-  {{- range (first $set.spec.template.spec.containers).env -}}
+{{- if and $template (not $ours) -}}
+  {{- range (first $template.spec.containers).env -}}
     {{- $_ := set $plan.old .name (.value | default "") -}}
   {{- end -}}
-  {{- range $set.spec.template.spec.volumes -}}
+  {{- range $template.spec.volumes -}}
     {{- if eq .name "config" }}{{ $_ := set $plan "oldConfig" true }}{{ end -}}
   {{- end -}}
-  {{- $ports := (first $set.spec.template.spec.containers).ports | toJson -}}
+  {{- $ports := (first $template.spec.containers).ports | toJson -}}
   {{- $_ := set $plan "oldTLSOnly" (and (contains `"client-tls"` $ports) (not (contains `"client"` $ports))) -}}
   {{- /* "kubectl scale" changes the replicas, but not the members. */ -}}
-  {{- $size = regexFindAll "[^ ,;]+" (get $plan.old "ZOO_SERVERS") -1 | len | default $set.spec.replicas -}}
+  {{- $size = regexFindAll "[^ ,;]+" (get $plan.old "ZOO_SERVERS") -1 | len | default (dig "spec" "replicas" 1 $set) -}}
   {{- $_ := set $plan "oldSize" $size -}}
-  {{- with (first $set.spec.template.spec.containers).resources }}{{ $_ := set $plan "oldResources" (toJson .) }}{{ end -}}
+  {{- with (first $template.spec.containers).resources }}{{ $_ := set $plan "oldResources" (toJson .) }}{{ end -}}
 {{- end -}}
 {{- $size = $v.replicaCount | default $size | int -}}
 
 {{- /* A release that has never served may still begin. So an upgrade can correct its installation. */ -}}
 {{- $found := or (not $v.persistence.enabled) (and .Release.IsInstall (not $set)) (and (eq (get $present "found") "true") (eq $ready 0)) -}}
 {{- /* A parent chart may gain this chart in an upgrade. */ -}}
-{{- if not (or $set $present (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}{{ $found = true }}{{ end -}}
+{{- if not (or $template $present (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}{{ $found = true }}{{ end -}}
 {{- if kindIs "bool" $v.members.found }}{{ $found = $v.members.found }}{{ end -}}
 
 {{- $domain := printf "%s.svc.%s" .Release.Namespace $v.clusterDomain -}}
@@ -67,14 +68,14 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- $_ := set $plan "parked" (eq (toString $v.replicaCount) "0") -}}
 {{- $_ := set $plan "hasIDs" (and (contains `"runAsUser"` (toJson $set.spec)) (or (dig "status" "updatedReplicas" 0 $set) (not $set.spec.replicas))) -}}
 {{- $owner := "" -}}
-{{- if $set }}{{ $owner = include "paddock.userOf" $set.spec.template }}{{ end -}}
-{{- if and $set (not $ours) (not $owner) -}}
+{{- if $template }}{{ $owner = include "paddock.userOf" $template }}{{ end -}}
+{{- if and $template (not $ours) (not $owner) -}}
   {{- /* A platform that chooses the user writes it into the pod. Otherwise it is that of bitnami's image. */ -}}
   {{- $pod := lookup "v1" "Pod" .Release.Namespace (print $name "-0") -}}
   {{- if not (and $pod (include "paddock.userOf" $pod)) }}{{ $owner = "1001" }}{{ end -}}
 {{- end -}}
 {{- $_ := set $plan "owner" $owner -}}
-{{- $_ := set $plan "runs" (not (empty $set)) -}}
+{{- $_ := set $plan "runs" (not (empty $template)) -}}
 {{- $_ := set $plan "found" $found -}}
 {{- $_ := set $plan "record" (and $v.members.record $v.persistence.enabled) -}}
 {{- $_ := set $plan "inherited" (or (hasKey $plan "oldSize") (eq (get $present "inherited") "true")) -}}
@@ -82,6 +83,25 @@ Without a cluster, as in "helm template", the plan is that of a new release.
 {{- $_ := set $plan "whole" (and $plan.serves (eq $set.metadata.generation $set.status.observedGeneration)
     (eq $ready (int $set.spec.replicas)) (eq $ready (dig "status" "updatedReplicas" 0 $set | int))) -}}
 {{- toJson $plan -}}
+{{- end }}
+
+{{/*
+The pod template of the running voters as JSON, or {}. After "kubectl delete statefulset --cascade=orphan", only the pods
+show it. Nothing replaces a pod that is lost meanwhile, so any of the first seven will do.
+*/}}
+{{- define "paddock.template" -}}
+{{- $name := include "paddock.fullname" . -}}
+{{- $template := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" dict -}}
+{{- if and .Release.IsUpgrade (not $template) -}}
+  {{- range until 7 -}}
+    {{- if not $template }}{{ $template = lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .) }}{{ end -}}
+  {{- end -}}
+  {{- /* A service mesh may have put its container first. */ -}}
+  {{- range dig "spec" "containers" list $template -}}
+    {{- if eq .name "zookeeper" }}{{ $_ := set $template.spec "containers" (list .) }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $template -}}
 {{- end }}
 
 {{/* What a pod of this chart, or a template for one, has of the keys in NAME-members, and how it is closed. The result is YAML. */}}
@@ -99,6 +119,9 @@ observers: "{{ $observers }}"
 operator: {{ dig "ZOO_OPERATOR_PASSWORD" "valueFrom" "secretKeyRef" "name" "" $env | quote }}
 operatorsOnly: {{ eq (get $keys "admin.operatorsOnly" | toString | lower) "true" }}
 protectedBy: {{ include "paddock.settings" $server.env | fromJson | include "paddock.protectedBy" }}
+{{- /* Earlier charts left no record, so any key may have overridden its value. */}}
+{{- $closed := include "paddock.settings" $server.env | fromJson | include "paddock.closedKeys" }}
+overriding: {{ dig "metadata" "annotations" "paddock/overriding" $closed . | quote }}
 clientAuth: "{{ hasKey $env "ZOO_SERVER_USERS" }}"
 clientTLS: "{{ contains `"client-tls"` (toJson $server.ports) }}"
 resizes: {{ and (hasKey $env "ZOO_STATEFULSET") (contains `"/record"` (toJson $server.volumeMounts)) }}

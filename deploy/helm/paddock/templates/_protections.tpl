@@ -54,3 +54,41 @@ superUser.N: "*"
 {{- end -}}
 {{- toJson $found -}}
 {{- end }}
+
+{{/* The keys that a value of the chart explicitly turns off or weakens, each with that value, as JSON. */}}
+{{- define "paddock.openedKeys" -}}
+{{- $v := .Values -}}
+{{- $values := dict
+    "admin.operatorsOnly" $v.admin.operatorsOnly
+    "enforce.auth.enabled" $v.auth.client.required
+    "sessionRequireClientSASLAuth" $v.auth.client.required
+    "quorum.auth.learnerRequireSasl" $v.auth.quorum.enabled
+    "quorum.auth.serverRequireSasl" $v.auth.quorum.enabled
+    "sslQuorum" $v.tls.quorum.enabled -}}
+{{- if $v.tls.client.enabled }}{{ $_ := set $values "ssl.clientAuth" $v.tls.client.auth }}{{ end -}}
+{{- $opened := dict -}}
+{{- range $key, $value := $values -}}
+  {{- if has (toString $value) (list "false" "none" "want") }}{{ $_ := set $opened $key (toString $value) }}{{ end -}}
+{{- end -}}
+{{- toJson $opened -}}
+{{- end }}
+
+{{/* The keys whose value is "true" or "need", separated by spaces: SETTINGS. */}}
+{{- define "paddock.closedKeys" -}}
+{{- $closed := list -}}
+{{- range $key, $value := . -}}
+  {{- if has (lower $value) (list "true" "need") }}{{ $closed = append $closed $key }}{{ end -}}
+{{- end -}}
+{{- join " " $closed -}}
+{{- end }}
+
+{{/*
+The keys that configuration or jvmFlags turns on although a value turns them off, separated by spaces: (list $ PLAN).
+The pods record them, so that the next upgrade can tell an unchanged value from a decision to open the servers.
+*/}}
+{{- define "paddock.overriding" -}}
+{{- $all := include "paddock.variables" (append . 1) | fromYamlArray | include "paddock.settings" | fromJson -}}
+{{- $settings := dict -}}
+{{- range $key, $_ := include "paddock.openedKeys" (first .) | fromJson }}{{ $_ := set $settings $key (get $all $key) }}{{ end -}}
+{{- include "paddock.closedKeys" $settings -}}
+{{- end }}

@@ -32,8 +32,8 @@ release does without the Role. Servers that have it must not lose it in silence,
 {{- if and $granted (ne $granted $account) -}}
   {{- fail (printf "serviceAccount.grantTo: the servers run as %s. Give that name, or change serviceAccount.name" $account) -}}
 {{- else if not (or $isOurs $granted) -}}
-  {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "paddock.fullname" .) -}}
-  {{- $hasRole := dig "spec" "template" "spec" "containers" list $set | toJson | contains `"mountPath":"/record"` -}}
+  {{- $template := include "paddock.template" . | fromJson -}}
+  {{- $hasRole := dig "spec" "containers" list $template | toJson | contains `"mountPath":"/record"` -}}
   {{- if or $hasRole (include "paddock.isRender" .) -}}
     {{- fail (printf "serviceAccount.create: the servers need a Role, with which each pod of the account %s could delete them. Set serviceAccount.create=true without a name, for an account of their own. If no other pod uses %s, set serviceAccount.grantTo=%s instead" $account $account $account) -}}
   {{- end -}}

@@ -77,10 +77,19 @@
 
 {{- /* The rest compares the values with the release that runs. */ -}}
 {{- if and .Release.IsUpgrade (not (or $plan.present $plan.oldSize $v.members.found)) -}}
+  {{- $sets := dict -}}
+  {{- /* A StatefulSet that was deleted with --cascade=orphan has left its pods. */ -}}
+  {{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
+    {{- with dig "metadata" "labels" dict . }}{{ if hasKey . "statefulset.kubernetes.io/pod-name" -}}
+      {{- $_ := set $sets (regexReplaceAll `-\d+$` (get . "statefulset.kubernetes.io/pod-name") "") . -}}
+    {{- end }}{{ end -}}
+  {{- end -}}
   {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
-    {{- $labels := .spec.selector.matchLabels | default dict -}}
-    {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq (get $labels "app.kubernetes.io/component") "zookeeper") (ne .metadata.name $name) -}}
-      {{- fail (printf "nameOverride, fullnameOverride: the release's servers are named %s, and %s would begin with an empty tree. Give the earlier names. For a second ensemble, set members.found=true once" .metadata.name $name) -}}
+    {{- $_ := set $sets .metadata.name (.spec.selector.matchLabels | default dict) -}}
+  {{- end -}}
+  {{- range $setName, $labels := $sets -}}
+    {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq (get $labels "app.kubernetes.io/component") "zookeeper") (ne $setName $name) -}}
+      {{- fail (printf "nameOverride, fullnameOverride: the release's servers are named %s, and %s would begin with an empty tree. Give the earlier names. For a second ensemble, set members.found=true once" $setName $name) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
@@ -160,6 +169,18 @@
 {{- $offLines := list -}}
 {{- range $key, $off := $plan.present.protectedBy -}}
   {{- if not (or (hasKey $settings $key) (get $decided $key)) -}}
+    {{- $lost = append $lost $key -}}
+    {{- $offLines = append $offLines (printf "\"%s=%s\"" $key $off) -}}
+  {{- end -}}
+{{- end -}}
+{{- /* A value that the running servers override was there before, so it is no decision to open them. */ -}}
+{{- $overriding := get $plan.present "overriding" | splitList " " -}}
+{{- $closed := include "paddock.closedKeys" $settings | splitList " " -}}
+{{- range $key, $off := include "paddock.openedKeys" . | fromJson -}}
+  {{- $hasLine := tpl ($v.configuration | default "") $ | regexMatch (printf `(?m)^\s*%s\s*=` $key) -}}
+  {{- $hasFlag := $v.jvmFlags | default "" | contains (printf "-Dzookeeper.%s=%s" $key $off) -}}
+  {{- $hasOtherLogin := and $demands.login (has $key (list "enforce.auth.enabled" "sessionRequireClientSASLAuth")) -}}
+  {{- if and (has $key $overriding) (not (or (has $key $closed) $hasLine $hasFlag $hasOtherLogin)) -}}
     {{- $lost = append $lost $key -}}
     {{- $offLines = append $offLines (printf "\"%s=%s\"" $key $off) -}}
   {{- end -}}

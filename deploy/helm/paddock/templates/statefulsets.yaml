@@ -38,7 +38,8 @@ spec:
     metadata:
       {{- /* A new password restarts the pods. The annotation also marks them as this chart's. */}}
       {{- $passwords := list (get $v.auth.client "serverPasswords") (get $v.auth.quorum "serverPasswords") (get $v.auth.quorum "learnerPassword") | toJson | sha256sum | trunc 4 }}
-      {{- include "paddock.podMetadata" (list $ $component (dict "paddock/secrets" $passwords)) | nindent 6 }}
+      {{- $annotations := dict "paddock/secrets" $passwords "paddock/overriding" (include "paddock.overriding" (list $ $plan)) }}
+      {{- include "paddock.podMetadata" (list $ $component $annotations) | nindent 6 }}
     spec:
       serviceAccountName: {{ include "paddock.serviceAccount" $ }}
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
