@@ -121,7 +121,7 @@ groups:
         expr: >-
           increase(quota_exceeded_error_per_namespace[5m]) > 0 and on (job, instance) paddock_ready
           or quota_exceeded_error_per_namespace > 0 and count_over_time(quota_exceeded_error_per_namespace[5m])
-          < on (job, instance) group_left count_over_time(paddock_ready[5m])
+          < on (job, instance) group_left max by (job, instance) (count_over_time(paddock_ready[5m]))
         labels: {severity: warning}
         annotations: {summary: "A hard quota in /{{ $labels.key }} on {{ $labels.job }} has rejected writes. The log of {{ $labels.instance }} has its path and usage. Fix the leak, or raise the quota."}
       - alert: PaddockCertificateExpires

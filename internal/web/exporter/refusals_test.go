@@ -67,10 +67,12 @@ func TestAlertsForRefusals(t *testing.T) {
 	dir := t.TempDir()
 	rules := string(must(os.ReadFile("../../../deploy/monitoring/alerts.yaml")))
 	must(0, os.WriteFile(dir+"/alerts.yaml", []byte(strings.ReplaceAll(rules, "[5m]", "[10s]")), 0o600))
+	// One instance has two sets of labels, as it has for five minutes after it returns with a new label.
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{
 		"global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yaml"],
-		"scrape_configs": [{"job_name": "paddock", "static_configs": [{"targets": %s}]}]}`,
-		must(json.Marshal(targets))), 0o600))
+		"scrape_configs": [{"job_name": "paddock", "static_configs": [
+			{"targets": %s}, {"targets": [%q], "labels": {"node": "other"}}]}]}`,
+		must(json.Marshal(targets)), targets[0]), 0o600))
 	prom := startPrometheus(t, dir)
 	defer prom.logScrapeErrors()
 	awaitResult := func(query string) {
@@ -84,7 +86,7 @@ func TestAlertsForRefusals(t *testing.T) {
 	)
 	awaitScrapes := func() {
 		t.Helper()
-		awaitResult(fmt.Sprintf("count(timestamp(paddock_ready == 1) and timestamp(paddock_ready) > %d) == 3",
+		awaitResult(fmt.Sprintf("count(timestamp(paddock_ready == 1) and timestamp(paddock_ready) > %d) == 4",
 			time.Now().Unix()+1))
 	}
 	fireAndResolve := func() {
