@@ -23,6 +23,8 @@ const (
 	spareRoom = 1 << 30 // bytes, beside two snapshots
 	slowFlush = 100 * time.Millisecond
 
+	snapshotsOfRoom = 16 // as docs/operate/sizing.md#disk advises
+
 	leastRoom = 64 << 20 // bytes beside one snapshot: the default preAllocSize
 	flushes   = 9        // in a measurement
 
@@ -68,10 +70,20 @@ func (e *exam) judgeRoom(s *server, dir string, free int64) {
 	if free < leastRoom+snapshot {
 		level = failure
 	}
-	if want := spareRoom + 2*snapshot; free < want {
+	factor := int64(snapshotsOfRoom)
+	if s.cfg != nil {
+		factor = max(factor, 3*int64(s.cfg.SnapRetainCount)+1)
+	}
+	least := spareRoom + 2*snapshot
+	want := max(least, factor*snapshot)
+	switch {
+	case free < least:
 		e.find(level, "disk", s, "low disk space: the disk of %s is nearly full, with %d MiB free (at least %d MiB recommended)", dir, free>>20, want>>20).
 			advise("Free up disk space, but do not delete transaction logs by hand. A server stops when its disk is full. " +
 				adviceToFreeSpace(s))
+	case free < want:
+		e.find(note, "disk", s, "the disk of %s has %d MiB free, less than %d times a snapshot", dir, free>>20, factor).
+			advise("Heavy writes can fill it before a purge frees space. See docs/operate/sizing.md#disk.")
 	}
 }
 

@@ -251,6 +251,22 @@ func TestDisk(t *testing.T) {
 	}
 }
 
+func TestRoomForSnapshots(t *testing.T) {
+	const snapshot = 1 << 30
+	for free, want := range map[int64]string{2 * snapshot: warning, 15 * snapshot: note, 16 * snapshot: ""} {
+		e, s := new(exam), new(server)
+		s.snapshotSize = snapshot
+		e.judgeRoom(s, "dataDir", free)
+		got := ""
+		for _, f := range e.report.Findings {
+			got += f.Level
+		}
+		if got != want {
+			t.Errorf("%d GiB free: got %q, want %q", free>>30, got, want)
+		}
+	}
+}
+
 // mounted has a small disk at each version-2.
 type mounted struct{ disk }
 

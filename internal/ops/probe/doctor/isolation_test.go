@@ -18,11 +18,13 @@ func TestIsolation(t *testing.T) {
 	shop := zk.ACL{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}
 	acls := map[string][]zk.ACL{"open": zk.OpenACL, "read": zk.ReadACL, "shop": {shop}, "public": {shop, zk.ReadACL[0]}}
 	for _, id := range []string{"digest:ops:x", "digest:a:x", "digest:b:x", "digest:root:x", "ip:127.0.0.0/8",
-		"ip:0.0.0.0/0"} {
+		"ip:0.0.0.0/0", "x509:CN=a", "x509:CN=b"} {
 		scheme, name, _ := strings.Cut(id, ":")
 		acls[strings.TrimSuffix(name, ":x")] = []zk.ACL{{Perms: zk.PermAll, Scheme: scheme, ID: name}}
 	}
 	acls["published"] = append(acls["root"], zk.ReadACL...)
+	acls["both"] = append(acls["a"], acls["b"]...)
+	const withX509 = "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider"
 	const withRoot = "acl.subtrees=/* DigestAuthenticationProvider.superDigest=root:x"
 	const readable = "note " + listed + "that anyone can read"
 	const locksOut = "warning " + listed + "whose ACL locks out .*: /teams$"
@@ -48,6 +50,8 @@ func TestIsolation(t *testing.T) {
 		"the same with listed children": {"/teams=ops /teams/a=a /=read", "acl.subtrees=/*,/teams/*", nil},
 		"an operator of another scheme": {"/teams=shop /teams/a=a /teams/b=b /=read", "acl.subtrees=/*",
 			[]string{locksOut}},
+		"a parent for a network":      {"/teams=127.0.0.0/8 /teams/a=a /teams/b=b /=read", "acl.subtrees=/*", nil},
+		"a parent for two users":      {"/teams=both /teams/a=CN=a /teams/b=CN=b /=read", "acl.subtrees=/*", nil},
 		"one client with two schemes": {"/shop=shop /shop/a=a /shop/b=a /=read", "acl.subtrees=/*", nil},
 		"every address": {"/shop=0.0.0.0/0 /=read", "acl.subtrees=/*",
 			[]string{"warning " + listed + "that anyone can change: /shop$"}},
@@ -77,7 +81,7 @@ func TestIsolation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
-				s := servertest.Start(t, options("skipACL=yes"))
+				s := servertest.Start(t, options("skipACL=yes", withX509))
 				client := connect(t, s.Addr())
 				for znode := range strings.FieldsSeq(tc.znodes) {
 					path, list, _ := strings.Cut(znode, "=")
@@ -137,4 +141,9 @@ func TestSubtreesBesideApachesServer(t *testing.T) {
 	if f := e.report.Findings; len(f) != 1 || f[0].Level != failure || f[0].Server != "apache" {
 		t.Errorf("%+v", f)
 	}
+}
+
+func TestSecondLineOfSubtrees(t *testing.T) {
+	file := writeConfig(t, t.TempDir(), "acl.subtrees=/a acl.subtrees=/b")
+	offline(t).finds(file, "error config .* would leave /a unprotected", "warning config .* is given twice")
 }

@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"net/netip"
 	"slices"
 
 	"paddock/internal/data/tree"
@@ -13,12 +14,15 @@ import (
 // locksOutOwners reports whether the listed znode r has writers, but refuses those of a child that is not listed.
 //
 // One client can have identities of several schemes, as when it uses SASL below a chroot that needs its certificate.
-// Writers of another scheme therefore count only if the children's writers differ, as in a shared parent.
+// Writers of another scheme therefore count only if the children's writers differ, as in a shared parent,
+// and r admits only one user. An address range or a list of users may admit each of them.
 func (in isolation) locksOutOwners(r tree.Ref) bool {
 	admitted := writersOf(in.ACL(r))
 	if len(admitted) == 0 || in.anyoneChanges(r) || in.locksOut(r) { // other faults cover these
 		return false
 	}
+	users := slices.DeleteFunc(slices.Clone(admitted), in.isSuperuser)
+	admitsSeveral := len(users) > 1 || slices.ContainsFunc(users, isAddressRange)
 	var firstOwners []proto.ACL
 	for child := range in.EachChild(r) {
 		owners := slices.DeleteFunc(writersOf(in.ACL(child)), in.isSuperuser)
@@ -26,6 +30,7 @@ func (in isolation) locksOutOwners(r tree.Ref) bool {
 		case len(owners) == 0, in.anyoneChanges(child), anyPair(owners, admitted, sameIdentity), in.isListed(child):
 		case !anyPair(owners, admitted, in.mayBeOneClient):
 			return true
+		case admitsSeveral:
 		case firstOwners == nil:
 			firstOwners = owners
 		case !anyPair(owners, firstOwners, sameIdentity) && !anyPair(owners, firstOwners, in.mayBeOneClient):
@@ -33,6 +38,11 @@ func (in isolation) locksOutOwners(r tree.Ref) bool {
 		}
 	}
 	return false
+}
+
+func isAddressRange(entry proto.ACL) bool {
+	prefix, err := netip.ParsePrefix(entry.ID)
+	return entry.Scheme == acl.IP && err == nil && !prefix.IsSingleIP()
 }
 
 func writersOf(list []proto.ACL) []proto.ACL {
