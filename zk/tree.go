@@ -59,32 +59,61 @@ const deleteWindow = 256
 // read nor the permission for one.
 func (c *Client) deleteAll(ctx context.Context, paths []string) error {
 	for window := range slices.Chunk(paths, deleteWindow) {
-		deletes := make([]*Future[OpResult], len(window))
-		for i, path := range window {
-			deletes[i] = c.Async(ctx, DeleteOp(path, AnyVersion))
-		}
-		for i, path := range window {
-			_, err := deletes[i].Wait()
-			for errors.Is(err, ErrNotEmpty) {
-				if err = c.deleteChildren(ctx, path); err == nil {
-					err = c.Delete(ctx, path, AnyVersion)
-				}
+		for len(window) > 0 {
+			parents, err := c.deleteLeaves(ctx, window)
+			if err == nil {
+				err = c.deleteChildren(ctx, parents)
 			}
-			if err != nil && !errors.Is(err, ErrNoNode) {
+			if err != nil {
 				return err
 			}
+			window = parents
 		}
 	}
 	return nil
 }
 
-func (c *Client) deleteChildren(ctx context.Context, dir string) error {
-	paths, err := c.Children(ctx, dir)
-	if err != nil {
-		return err
+// deleteLeaves deletes the paths that have no children, and returns the others.
+func (c *Client) deleteLeaves(ctx context.Context, paths []string) (parents []string, _ error) {
+	deletes := make([]*Future[OpResult], len(paths))
+	for i, path := range paths {
+		deletes[i] = c.Async(ctx, DeleteOp(path, AnyVersion))
 	}
-	for i, name := range paths {
-		paths[i] = dir + "/" + name
+	for i, path := range paths {
+		switch _, err := deletes[i].Wait(); {
+		case errors.Is(err, ErrNotEmpty):
+			parents = append(parents, path)
+		case err != nil && !errors.Is(err, ErrNoNode):
+			return nil, err
+		}
 	}
-	return c.deleteAll(ctx, paths)
+	return parents, nil
+}
+
+// deleteChildren empties dirs. It lists as many at a time as have about listNames children, judging by
+// the last ones, so that small directories share round trips and large ones do not fill the memory.
+func (c *Client) deleteChildren(ctx context.Context, dirs []string) error {
+	const listNames = 16 * deleteWindow
+	for count := 16; len(dirs) > 0; {
+		lists := make([]*Future[OpResult], min(count, len(dirs)))
+		for i := range lists {
+			lists[i] = c.Async(ctx, ChildrenOp(dirs[i]))
+		}
+		var paths []string
+		for i, list := range lists {
+			r, err := list.Wait()
+			if err != nil && !errors.Is(err, ErrNoNode) {
+				return err
+			}
+			for _, name := range r.Names {
+				paths = append(paths, dirs[i]+"/"+name)
+			}
+		}
+		dirs = dirs[len(lists):]
+		count = max(1, len(lists)*listNames/max(1, len(paths)))
+		if err := c.deleteAll(ctx, paths); err != nil {
+			return err
+		}
+	}
+	return nil
 }
