@@ -5,7 +5,6 @@ package shell
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,12 +78,12 @@ func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error 
 		if err := s.waitFor(ctx, data); err != nil {
 			return err
 		}
-		if err := s.watchChildren(ctx, root); err != nil {
-			return err
-		}
 	}
 	// zkCli's order is the children of a znode, sorted, and then what is below each of them.
-	return s.survey(ctx, root, subtree.Reading{}, func(n *subtree.Node) error {
+	return s.survey(ctx, root, subtree.Reading{Watch: watch}, func(n *subtree.Node) error {
+		if err := s.waitFor(ctx, n.Watch); err != nil {
+			return err
+		}
 		if n.Depth == 0 {
 			if err := s.answer(object{"path": root}, root); err != nil {
 				return err
@@ -92,11 +91,6 @@ func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error 
 		}
 		for _, name := range n.Children {
 			path := subtree.Join(n.Path, name)
-			if watch { // the walk has not yet read its children
-				if err := s.watchChildren(ctx, path); err != nil {
-					return err
-				}
-			}
 			if err := s.answer(object{"path": path}, path); err != nil {
 				return err
 			}
@@ -106,17 +100,6 @@ func (s *shell) listSubtree(ctx context.Context, root string, watch bool) error 
 		}
 		return nil
 	})
-}
-
-func (s *shell) watchChildren(ctx context.Context, path string) error {
-	_, _, watch, err := s.c.ChildrenWatch(ctx, path)
-	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNoAuth) {
-		return nil // the walk skips or reports the znode
-	}
-	if err != nil {
-		return err
-	}
-	return s.waitFor(ctx, watch)
 }
 
 func runGet(ctx context.Context, s *shell, a *arguments) error {

@@ -70,15 +70,14 @@ func TestWalkOfLargeZnodes(t *testing.T) {
 		w := walker{c: serverWith(t, znodes), Reading: Reading{Data: true}, ahead: window}
 		visited, fewest := 0, window
 		w.visit = func(n *Node) error {
-			if n.Path != znodes[visited].Path || n.Last != (visited == 120) {
+			if n.Path != znodes[visited].Path || n.Last != (visited == 0 || visited == 120) {
 				t.Errorf("visit %d: %s, last %v", visited, n.Path, n.Last)
 			}
 			visited, fewest = visited+1, min(fewest, w.ahead)
 			return nil
 		}
-		root := &Node{Path: "/a"}
-		must(t, w.read(t.Context(), root))
-		if must(t, w.descend(t.Context(), root)); visited != len(znodes) || fewest > 20 {
+		must(t, w.descend(t.Context(), &dir{unread: []string{"/a"}}))
+		if visited != len(znodes) || fewest > 20 {
 			t.Errorf("%d znodes, at least %d at a time", visited, fewest)
 		}
 	})
