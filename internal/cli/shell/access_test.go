@@ -3,10 +3,12 @@
 package shell
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/security/acl"
 	"paddock/internal/test/servertest"
 	"paddock/zk"
 	"paddock/zktest"
@@ -176,4 +178,50 @@ func TestLifeOfAnIsolatedApplication(t *testing.T) {
 
 func TestHistoryMasksAnAuthEntry(t *testing.T) {
 	diff(t, maskPasswords("setAcl /a auth:ann:se:cret:r,auth::w"), "setAcl /a auth:ann:x:r,auth::w")
+}
+
+func TestHistoryOmitsMistypedPasswords(t *testing.T) {
+	for line, want := range map[string]bool{
+		"setAcl /a digets:ann:secret:cdrwa":                    true,
+		"setacl -R /a world:anyone:r,ann:secret:cdrwa":         true,
+		"setAcl /a ann:secret":                                 true,
+		"create /a x sasl:ann:secret:r":                        true,
+		"create -f file /a ann:secret:r":                       true,
+		"multi 'check /a 0' 'create /a/b x ann:secret:r'":      true,
+		"create /a:b host:2181:x":                              false,
+		"set /a ann:secret:r":                                  false,
+		"create /a x world:anyone:r,ip:::1:r,auth::cdrwa":      false,
+		"setAcl /a x509:CN=shop,O=Example:cdrwa,sasl:ann:cdrw": false,
+	} {
+		if got := hasUnknownID(splitLine(line)); got != want {
+			t.Errorf("%s: omitted is %t", line, got)
+		}
+	}
+}
+
+func TestNewParentsGetTheSameACL(t *testing.T) {
+	const login = "-auth digest:ops:secret "
+	const open, readOnly = "'world,'anyone\n: cdrwa\n", "'world,'anyone\n: r\n"
+	for _, tt := range []struct{ login, list, want string }{
+		{login, "auth::cdrwa", ""},
+		{login, "world:anyone:r,ip:192.0.2.1:cdrwa", ""},
+		{"", "world:anyone:r,ip:192.0.2.1:cdrwa", ""},
+		{"", "ip:127.0.0.1:cdrwa", ""},
+		{login, "world:anyone:r", readOnly + "'digest,'ops:" + acl.DigestHashes([]byte("ops:secret"))[0] + "\n: cdrwa\n"},
+		{"", "world:anyone:r", open},
+	} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t, zktest.WithSetting("acl.subtrees", "/*")).Addr()
+			succeed(t, addr, split(tt.login+"create -p /a/b/c x "+tt.list)...)
+			own := succeed(t, addr, split(tt.login+"getAcl /a/b/c")...)
+			for _, parent := range []string{"/a", "/a/b"} {
+				diff(t, succeed(t, addr, split(tt.login+"getAcl "+parent)...), cmp.Or(tt.want, own))
+			}
+		})
+	}
+}
+
+func TestAnIDCannotForgeAnEntry(t *testing.T) {
+	got := aclLines([]zk.ACL{{Perms: zk.PermRead, Scheme: "sasl", ID: "a\n: r\n'world,'anyone"}})
+	diff(t, got[0], `'sasl,'a\n: r\n'world,'anyone`)
 }

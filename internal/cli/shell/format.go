@@ -37,9 +37,12 @@ func listOf(names []string) string {
 	return "[" + strings.Join(sorted(names), ", ") + "]"
 }
 
+// oneLine escapes line breaks, with which an ID could pass for further entries of its ACL.
+var oneLine = strings.NewReplacer("\n", `\n`, "\r", `\r`).Replace
+
 func aclLines(list []zk.ACL) (lines []string) {
 	for _, a := range list {
-		lines = append(lines, "'"+a.Scheme+",'"+a.ID, ": "+acl.PermLetters(a.Perms))
+		lines = append(lines, oneLine("'"+a.Scheme+",'"+a.ID), ": "+acl.PermLetters(a.Perms))
 	}
 	return lines
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,11 +32,39 @@ func historyFile() terminal.HistoryFile {
 // that may hold a password or its hash.
 var private = regexp.MustCompile(`(?i)^ |addauth|\bdigest[: ]|\bauth:[^:]`)
 
+// plainEntry matches the ACL entries that cannot hold a password.
+var plainEntry = regexp.MustCompile(`^(world:anyone(:.*)?|(ip|x509):.*|auth::.*|sasl:[^:]*:[^:]*|[^:]*(:[cdrwa]+)?)$`)
+
+// hasUnknownID reports whether a command has an ACL entry whose scheme is misspelled, omitted or custom.
+// Its ID may be a password.
+func hasUnknownID(words []string) bool {
+	if len(words) == 0 {
+		return false
+	}
+	var lists []string
+	switch args := words[1:]; strings.ToLower(words[0]) {
+	case "multi":
+		return slices.ContainsFunc(args, func(op string) bool { return hasUnknownID(splitLine(op)) })
+	case "setacl":
+		lists = args
+	case "create":
+		lists = args
+		a, err := parseArgs(find("create").options, args)
+		if err == nil && !find("create").readsValue(a) {
+			lists = a.words[min(2, len(a.words)):] // the data may have colons too
+		}
+	}
+	return slices.ContainsFunc(lists, func(list string) bool {
+		isUnknown := func(entry string) bool { return !plainEntry.MatchString(entry) }
+		return !strings.HasPrefix(list, "/") && slices.ContainsFunc(strings.Split(list, ","), isUnknown)
+	})
+}
+
 // remember adds a line to the history.
 func (s *shell) remember(line string) {
 	line = strings.TrimRight(line, "\r\n")
 	s.history = append(s.history, line)
-	if s.historyFile != "" && !private.MatchString(line) {
+	if s.historyFile != "" && !private.MatchString(line) && !hasUnknownID(splitLine(line)) {
 		s.checkHistory(s.historyFile.Append(line))
 	}
 }

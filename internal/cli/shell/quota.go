@@ -4,10 +4,13 @@ package shell
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strconv"
 
+	"paddock/internal/consensus/diag"
 	"paddock/internal/data/tree"
+	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
@@ -99,11 +102,20 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 		s.warn("warning: any client can change the new quota, because copying the ACL of %s needs the admin "+
 			"permission. Protect it with `setAcl -R %s ACL`.", proto.QuotaPath, s.quote(proto.QuotaPath+path))
 	}
-	if option == 'N' || option == 'B' { // the protocol does not tell a client whether the key is set
+	if (option == 'N' || option == 'B') && !s.enforcesQuotas(ctx) {
 		s.warn("note: a hard quota refuses writes only with enforceQuota=true. " +
 			"To set that without a restart, run on each member: paddock admin set enforceQuota=true")
 	}
 	return s.done(a, s.warnOfUsage(ctx, path, what, value))
+}
+
+// enforcesQuotas reports whether the server is known to have enforceQuota=true. Only the word diag reveals that.
+func (s *shell) enforcesQuotas(ctx context.Context) bool {
+	ask := s.login.Words(target.ProbeTime)
+	ask.Dial = s.login.NetDial()
+	text, err := ask.Ask(ctx, s.c.Server(), "diag")
+	var report diag.Diagnostics
+	return err == nil && json.Unmarshal([]byte(text), &report) == nil && report.Changeable["enforceQuota"] == "true"
 }
 
 func (s *shell) warnOfUsage(ctx context.Context, path, what string, value int64) error {

@@ -22,3 +22,15 @@ func TestEveryZnodeOfANewQuotaIsProtected(t *testing.T) {
 		}
 	})
 }
+
+func TestNoteOnHardQuotas(t *testing.T) {
+	for enforce, notes := range map[string]bool{"true": false, "false": true} {
+		servertest.Bubble(t, func(t *testing.T) {
+			settings := map[string]string{"enforceQuota": enforce, "4lw.commands.whitelist": "diag"}
+			stderr := asOperator(t, zktest.Start(t, zktest.WithSettings(settings)).Addr(), "create /a", "setquota -N 5 /a")
+			if strings.Contains(stderr, "only with enforceQuota=true") != notes {
+				t.Errorf("enforceQuota=%s: %q", enforce, stderr)
+			}
+		})
+	}
+}

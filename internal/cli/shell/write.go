@@ -89,7 +89,11 @@ func runCreate(ctx context.Context, s *shell, a *arguments) error {
 	}
 	var created zk.OpResult
 	if a.has('p') {
-		created, err = s.c.CreateWithParents(ctx, op, zk.OpenACL)
+		list := zk.OpenACL
+		if len(a.words) > 2 {
+			list, _ = parseACL(a.words[2], s.warnVerbatim) // createOp has checked it
+		}
+		created, err = s.createWithParents(ctx, op, a.word(0), list)
 		s.warnOfChroot(err)
 	} else {
 		created, err = s.c.Async(ctx, op).Wait()
@@ -228,6 +232,9 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat)})
 }
 
+// aclsInFlight bounds the requests of setACLs that await a response.
+const aclsInFlight = 128
+
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
 // subtree first, because the new ACL may forbid listing. Children come before their parent,
 // because with acl.subtrees its ACL may apply to them too.
@@ -241,19 +248,30 @@ func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version 
 	line.Start("setting", int64(paths.Len()), "ACLs")
 	defer line.Clear()
 	hopeless := errors.New("all others would fail too")
-	err = paths.Backward(func(p *string) error {
-		if _, err := s.c.SetACL(ctx, *p, acl, version); err == nil {
-			set++
-		} else {
+	var sent []*zk.Future[zk.OpResult] // the server applies them in this order
+	await := func(leave int) error {
+		for ; len(sent) > leave; sent = sent[1:] {
+			_, err := sent[0].Wait()
+			line.Add(1)
+			if err == nil {
+				set++
+				continue
+			}
 			line.Clear()
 			s.printError(err)
 			if ctx.Err() != nil || s.c.State().Final() {
 				return hopeless
 			}
 		}
-		line.Add(1)
 		return nil
+	}
+	err = paths.Backward(func(p *string) error {
+		sent = append(sent, s.c.Async(ctx, zk.SetACLOp(*p, acl, version)))
+		return await(aclsInFlight)
 	})
+	if err == nil {
+		err = await(0)
+	}
 	if err != nil && err != hopeless {
 		s.printError(err)
 	}
