@@ -140,11 +140,11 @@ func adminTable() []section {
 			doc:  "HTTPS needs a client certificate."},
 		{key: operatorsKey, secret: true,
 			doc: "Identities with [full access](admin-server.md#operators) besides the super user and the owner of the files, such as `digest:backup:HASH,x509:CN=backup,ip:10.0.0.5`. " +
-				"Empty is nobody. If it is not set, the root znode's ACL determines them. paddock only."},
+				"paddock only."},
 		{key: "admin.operatorsOnly", protects: "true", kind: boolean, def: "false",
 			bind: func(c *Config) any { return &c.Admin.OperatorsOnly },
-			doc: "Every request that changes something or returns a snapshot needs an [operator](admin-server.md#operators), " +
-				"and the root znode's ACL does not grant that role. paddock only."},
+			doc: "Every request that changes something or returns a snapshot needs an [operator](admin-server.md#operators). " +
+				"paddock only."},
 		{key: "admin.allowedHosts", kind: list, check: checkHosts, bind: func(c *Config) any { return &c.Admin.AllowedHosts },
 			doc: "Additional hostnames allowed in [`Host` and `Origin`](admin-server.md#browsers), also for the exporter. paddock only."},
 		{key: "admin.rateLimiterIntervalInMS", kind: span, unit: ms, def: "300000",

@@ -17,7 +17,7 @@ func TestOpenTreeMakesNoOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	rule := Rule{Authority: authority, Tree: tree.NewOnHeap()}
-	_, err = rule.Check(Caller{Connects: true}, Operator)
+	err = rule.Check(Caller{Connects: true}, Operator)
 	if !errors.Is(err, ErrRefused) {
 		t.Errorf("got %v, want a refusal", err)
 	}

@@ -14,7 +14,7 @@ import (
 // ephemeral znodes. asWord says that the whitelist allows a four-letter word with the same list.
 // A word needs a connection, but no identity.
 func (r Rule) Shows(c Caller, asWord bool) func(path string) bool {
-	if _, err := r.Check(c, Operator); err == nil || asWord && c.Connects {
+	if r.Check(c, Operator) == nil || asWord && c.Connects {
 		return func(string) bool { return true }
 	}
 	if !r.admits(c) {

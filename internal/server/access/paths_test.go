@@ -50,16 +50,16 @@ func TestNearestAncestorOfALongPath(t *testing.T) {
 func TestTreeThatFailedToLoadAllowsNothing(t *testing.T) {
 	authority, _ := acl.New(acl.Options{})
 	r, c := Rule{Authority: authority, Tree: tree.NewOnHeap()}, Caller{Connects: true}
-	if _, err := r.Check(c, ChangeAll); err != nil {
+	if err := r.Check(c, ChangeAll); err != nil {
 		t.Fatal(err)
 	}
 	l := r.Tree.Load()
 	l.Reset()
 	l.Writer.Close()
-	if _, err := r.Check(c, ChangeAll); err == nil || r.Shows(c, false)("/a") {
+	if err := r.Check(c, ChangeAll); err == nil || r.Shows(c, false)("/a") {
 		t.Error("allowed")
 	}
-	if _, err := r.Check(c, Root); err == nil {
+	if err := r.Check(c, Root); err == nil {
 		t.Error("a missing root counts as an open one")
 	}
 	// The tree can also become empty after Check has read the root's ACL.

@@ -32,7 +32,7 @@ func (s *Server) authorize(r *http.Request, need access.Need) (access.Caller, er
 		return access.Caller{}, err
 	}
 	c := s.identify(r)
-	_, err := s.zk.Access().Check(c, need)
+	err := s.zk.Access().Check(c, need)
 	switch {
 	case err == nil && (c.Claimed != nil || need == access.Names || need == access.Admission):
 		return c, nil

@@ -120,6 +120,10 @@ func TestHTTPS(t *testing.T) {
 				maps.Copy(set, ca.PairKeys("ssl.", ca.Issue("server")))
 				s = start(t, set)
 				s.protect(proto.PermAll, "x509", operator.Leaf.Subject.String())
+				toDisk := request{path: snapshot.path + "?streaming=false", auth: "x509"}
+				secured(*s, operator).want(toDisk, 200, "")
+				secured(*s, operator).want(asCertificate, 403, "ACLs deny") // no client port would see its certificate
+				s = s.restartWith(keys{"admin.operators": "x509:" + operator.Leaf.Subject.String()})
 				secured(*s, operator).want(asCertificate, 200, "ZKSN")
 				secured(*s, ca.Issue("other")).want(asCertificate, 403, "")
 				noSignature := ca.Issue("operator", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageKeyAgreement })

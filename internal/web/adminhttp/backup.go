@@ -58,17 +58,15 @@ func (s *Server) checkEnabled(enabled bool) error {
 	return nil
 }
 
-// confirm acts on the rule's last verdict before data leaves or is replaced.
-func (s *Server) confirm(x exchange, byRoot bool, refused error) error {
-	if refused != nil {
-		return s.forbid(x.req, refused)
+// failDownload responds to a snapshot job with a status, the reason in a header, and a body that never arrives.
+// Without --fail, curl would replace the job's last backup with any body, even an empty one, and exit with 0.
+func (x exchange) failDownload(status int, reason string) {
+	if reason == "" {
+		reason = http.StatusText(status)
 	}
-	if byRoot {
-		s.log.Warn("this command is protected only by the ACL of /, so anyone who can change that ACL can run it: "+
-			"set admin.operators",
-			"command", x.command, "peer", x.req.RemoteAddr, "identities", s.zk.Authority().PublicNames(x.caller.Claimed))
-	}
-	return nil
+	x.Header().Set("X-Error", reason)
+	x.Header().Set("Content-Length", "1")
+	x.WriteHeader(status)
 }
 
 func (s *Server) snapshot(x exchange) error {
@@ -85,9 +83,8 @@ func (s *Server) sendSnapshot(x exchange) error {
 	}
 	defer file.Close()
 	if x.route != snapshotToDisk { // a client may have closed a znode since the request began
-		byRoot, err := s.zk.Access().CheckSnapshot(x.caller, acls)
-		if err := s.confirm(x, byRoot, err); err != nil {
-			return err
+		if err := s.zk.Access().CheckSnapshot(x.caller, acls); err != nil {
+			return s.forbid(x.req, err)
 		}
 	}
 	size, err := file.Size()
@@ -121,8 +118,10 @@ func (s *Server) restore(x exchange) error {
 	return s.restores.do(x, func() error {
 		began := time.Now()
 		zxid, err := s.zk.Restore(x.req.Context(), x, func(configACL []proto.ACL) error { // the caller chooses how long its upload takes
-			byRoot, err := s.zk.Access().CheckRestore(x.caller, configACL)
-			return s.confirm(x, byRoot, err)
+			if err := s.zk.Access().CheckRestore(x.caller, configACL); err != nil {
+				return s.forbid(x.req, err)
+			}
+			return nil
 		})
 		if err != nil {
 			return err

@@ -123,7 +123,7 @@ func TestRateLimit(t *testing.T) {
 		s := start(t, keys{"admin.rateLimiterIntervalInMS": "300000"})
 		s.want(request{path: snapshot.path}, 401, "") // does not count
 		file := s.want(snapshot, 200, "")
-		s.want(snapshot, 429, `"error" : null`)
+		s.want(snapshot, 429, "Too Many Requests")
 		s.want(restore(file), 200, "")
 		s.want(restore(file), 429, `"error" : null`)
 	})

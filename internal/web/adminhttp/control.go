@@ -47,9 +47,9 @@ func changing(run func(*Server, exchange, arguments) (admin.Object, error)) rout
 		if err != nil {
 			return refusal{http.StatusBadRequest, err.Error()}
 		}
-		byRoot, err := s.zk.Access().Check(x.caller, access.ChangeAll) // again: the caller chooses how long its body takes
-		if err := s.confirm(x, byRoot, err); err != nil {
-			return err
+		// Check again, because the caller chooses how long its body takes.
+		if err := s.zk.Access().Check(x.caller, access.ChangeAll); err != nil {
+			return s.forbid(x.req, err)
 		}
 		fields, err := run(s, x, args)
 		if errors.Is(err, server.ErrNoSession) || errors.Is(err, server.ErrNoConnection) {

@@ -99,10 +99,13 @@ func (s *site) try(q request) (*http.Response, string, error) {
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
+	if reason := res.Header.Get("X-Error"); reason != "" && len(body) == 0 && err == io.ErrUnexpectedEOF {
+		return res, reason, nil // a failed download
+	}
 	return res, string(body), err
 }
 
-// want checks the status of the response and that its body contains text. It returns the body.
+// want checks the status of the response and that its body, or the reason for a failed download, contains text. It returns the body.
 func (s *site) want(q request, status int, text string) string {
 	s.t.Helper()
 	res, body, err := s.try(q)

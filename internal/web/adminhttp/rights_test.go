@@ -146,25 +146,23 @@ func TestSnapshotAndRestoreFollowEveryACL(t *testing.T) {
 }
 
 func TestOperators(t *testing.T) {
-	const warning = "protected only by the ACL of /"
 	for name, row := range map[string]struct {
-		keys     keys
-		header   string
-		status   int
-		warnings int
+		keys   keys
+		header string
+		status int
 	}{
-		"named by the root":             {nil, root, 200, 2},
-		"named, though SASL is a must":  {requiredSASL, root, 200, 2},
-		"the key ends that":             {keys{"admin.operators": digestOf(operator).String()}, root, 403, 0},
-		"an empty list too":             {keys{"admin.operators": ","}, root, 403, 0},
-		"in the key":                    {keys{"admin.operators": "ip:192.0.2.1," + digestOf(operator).String()}, operator, 200, 0},
-		"wrong password":                {keys{"admin.operators": digestOf(operator).String()}, "digest backup:guess", 403, 0},
-		"by address":                    {keys{"admin.operators": "ip:127.0.0.0/8"}, "ip", 200, 0},
-		"an address must be claimed":    {keys{"admin.operators": "ip:127.0.0.0/8"}, stranger, 403, 0},
-		"super user":                    {keys{"admin.operators": ","}, super, 200, 0},
-		"skipACL opens all":             {keys{"skipACL": "yes"}, stranger, 200, 0},
-		"skipACL admits nobody":         {keys{"skipACL": "yes", "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, "ip", 403, 0},
-		"the enforced scheme admits it": {keys{"skipACL": "yes", "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, stranger, 200, 0},
+		"named by the root":             {nil, root, 403},
+		"named, though SASL is a must":  {requiredSASL, root, 403},
+		"beside another operator":       {keys{"admin.operators": digestOf(operator).String()}, root, 403},
+		"with an empty list":            {keys{"admin.operators": ","}, root, 403},
+		"in the key":                    {keys{"admin.operators": "ip:192.0.2.1," + digestOf(operator).String()}, operator, 200},
+		"wrong password":                {keys{"admin.operators": digestOf(operator).String()}, "digest backup:guess", 403},
+		"by address":                    {keys{"admin.operators": "ip:127.0.0.0/8"}, "ip", 200},
+		"an address must be claimed":    {keys{"admin.operators": "ip:127.0.0.0/8"}, stranger, 403},
+		"super user":                    {keys{"admin.operators": ","}, super, 200},
+		"skipACL opens all":             {keys{"skipACL": "yes"}, stranger, 200},
+		"skipACL admits nobody":         {keys{"skipACL": "yes", "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, "ip", 403},
+		"the enforced scheme admits it": {keys{"skipACL": "yes", "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}, stranger, 200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
@@ -179,8 +177,39 @@ func TestOperators(t *testing.T) {
 				}
 				s.want(request{path: snapshot.path, auth: row.header}, row.status, "")
 				s.want(request{path: "/commands/restore", auth: row.header, body: file}, row.status, "")
-				if got := s.host.Log.Lines(warning); len(got) != row.warnings || len(s.host.Log.Lines(string(digestOf(root)))) > 0 {
-					t.Errorf("want %d warnings without a hash: %q", row.warnings, got)
+			})
+		})
+	}
+}
+
+// A job that ignores the status must not save an error, or an empty file, over its last backup.
+func TestFailedDownloadHasNoBody(t *testing.T) {
+	for name, row := range map[string]struct {
+		keys           keys
+		header, reason string
+		status         int
+	}{
+		"a closed znode":  {nil, stranger, "ACLs deny this caller", 403},
+		"SASL":            {requiredSASL, billing, "authentication requirements", 403},
+		"operators only":  {keys{"admin.operatorsOnly": "true"}, billing, "admin.operatorsOnly is set", 403},
+		"no certificate":  {nil, "x509", "Not authenticated", 401},
+		"turned off":      {keys{"admin.snapshot.enabled": "false"}, super, "Service Unavailable", 503},
+		"a failed server": {keys{"serializeLastProcessedZxid.enabled": "false"}, super, "is false", 500},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				s := startSecured(t, nil)
+				s.closeBilling(proto.PermAll)
+				c := s.restartWith(row.keys).dial()
+				fmt.Fprintf(c, "GET /commands/snapshot HTTP/1.1\nHost: localhost\nAuthorization: %s\n\n", row.header)
+				res, err := http.ReadResponse(bufio.NewReader(c), nil)
+				must(t, err)
+				body, err := io.ReadAll(res.Body)
+				if len(body) > 0 || err != io.ErrUnexpectedEOF {
+					t.Errorf("the body is %q, with the error %v", body, err)
+				}
+				if reason := res.Header.Get("X-Error"); res.StatusCode != row.status || !strings.Contains(reason, row.reason) {
+					t.Errorf("status %d, because of %q", res.StatusCode, reason)
 				}
 			})
 		})

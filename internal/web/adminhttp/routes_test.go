@@ -139,7 +139,7 @@ func TestOperatorsOnlyIgnoresTheRootsACL(t *testing.T) {
 		s := startSecured(t, keys{"admin.pprof.enabled": "true"})
 		s.protect(proto.PermAll, "digest", string(digestOf(stranger)))
 		s = s.restartWith(requiredSASL)
-		s.want(request{path: snapshot.path, auth: stranger}, 200, "ZKSN")
+		s.want(request{path: "/commands/snapshot?streaming=false", auth: stranger}, 200, "")
 		s = s.restartWith(keys{"admin.operatorsOnly": "true"})
 		for _, g := range guarded {
 			g.auth = stranger

@@ -64,6 +64,13 @@ func compareResponse(t *testing.T, got, want string) {
 	if strings.Contains(wantHead, "text/html") {
 		return
 	}
+	if _, reason, ok := strings.Cut(head, "\nX-Error: "); ok { // a deliberate difference: see failDownload
+		reason, _, _ = strings.Cut(reason, "\r")
+		if body != "" || !strings.Contains(wantBody, `"error" : "`+reason+`"`) {
+			t.Errorf("got %q and the body %q\nwant %q", reason, body, wantBody)
+		}
+		return
+	}
 	for _, line := range strings.Split(wantHead, "\n")[1:] {
 		switch name, _, _ := strings.Cut(line, ":"); name {
 		case "Connection", "Server":

@@ -62,7 +62,6 @@ func (e *exam) checkIsolation(s *server, v tree.View) {
 	e.checkOpenZnodes(s, in)
 	if len(patterns) > 0 {
 		e.checkListed(s, in)
-		e.checkRootAdmins(s, v)
 	}
 }
 
@@ -112,28 +111,6 @@ func (e *exam) checkListed(s *server, in isolation) {
 			e.find(fault.level, "config", s, "acl.subtrees lists znodes %s: %s", fault.problem, somePaths(paths)).
 				advise(fault.advice)
 		}
-	}
-}
-
-// checkRootAdmins reports the identities that the root's ACL makes operators of the admin server, or that can
-// make themselves operators. checkOperators reports world:anyone.
-func (e *exam) checkRootAdmins(s *server, v tree.View) {
-	if !s.rootNamesOperators() {
-		return
-	}
-	var names []string
-	for _, entry := range v.ACLAt("/") {
-		if entry.Scheme == acl.Digest {
-			entry.ID, _, _ = strings.Cut(entry.ID, ":") // without the hash
-		}
-		if entry.Scheme != acl.World && entry.Perms&proto.PermAdmin != 0 {
-			names = append(names, entry.Scheme+":"+entry.ID)
-		}
-	}
-	if len(names) > 0 {
-		e.find(warning, "config", s, "admin.operators is not set, so the ACL of / lets %s back up or restore all "+
-			"znodes through the admin server, despite acl.subtrees", strings.Join(names, " and ")).
-			advise("Set admin.operatorsOnly=true, and list the real operators in admin.operators.")
 	}
 }
 

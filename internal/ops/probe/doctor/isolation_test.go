@@ -74,10 +74,8 @@ func TestIsolation(t *testing.T) {
 			[]string{"warning " + listed + "that are container or TTL znodes.*: /shop$"}},
 		"a container with a persistent child": {"/shop!=shop /shop/keep=open /=read", "acl.subtrees=/*",
 			[]string{"note " + listed + "that are container or TTL znodes.*: /shop$"}},
-		"an administrator of the root": {"/=public", "acl.subtrees=/* admin.operatorsOnly=false",
-			[]string{"warning config .*admin.operators is not set, so the ACL of / lets ip:127.0.0.1 back up"}},
-		"the same with operatorsOnly": {"/=public", "acl.subtrees=/*", nil},
-		"skipACL":                     {"/=read", "acl.subtrees=/* skipACL=yes", []string{"error config .*skipACL turns off"}},
+		"an administrator of the root": {"/=public", "acl.subtrees=/*", nil},
+		"skipACL":                      {"/=read", "acl.subtrees=/* skipACL=yes", []string{"error config .*skipACL turns off"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
@@ -95,9 +93,6 @@ func TestIsolation(t *testing.T) {
 					must(t, err)
 				}
 				file := writeConfig(t, s.DataDir, tc.lines)
-				if strings.Contains(tc.lines, "operatorsOnly") {
-					write(t, file, strings.Replace(read(t, file), "admin.operatorsOnly=true", "", 1))
-				}
 				offline(t).finds(file, tc.want...)
 			})
 		})

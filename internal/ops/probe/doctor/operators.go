@@ -4,32 +4,40 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 
 	"paddock/internal/data/tree"
 	"paddock/internal/security/acl"
 	"paddock/proto"
 )
 
-// checkOperators reports the gap that stays until admin.operators is set: a client that may set the
-// root's ACL can make itself an operator (docs/reference/admin-server.md#operators).
+// checkOperators reports the identities whose snapshot and restore jobs Apache ZooKeeper admits by the ACL of /,
+// and paddock refuses (docs/reference/admin-server.md#permissions).
 func (e *exam) checkOperators(s *server, v tree.View) {
-	if !s.rootNamesOperators() || s.cfg.SkipACL {
+	set := s.cfg.Admin
+	decided := set.Operators != nil || set.OperatorsOnly
+	if !set.Enabled || !set.Snapshot && !set.Restore || decided || s.cfg.SkipACL {
 		return
 	}
-	closed := func(list []proto.ACL) bool { return acl.PermsOfWorld(list) != proto.PermAll }
-	root := v.ACL(v.Find("/"))
-	others := slices.DeleteFunc(v.ACLsInUse(v.Find(proto.ConfigPath)), func(list []proto.ACL) bool { return slices.Equal(list, root) })
-	if acl.PermsOfWorld(root)&proto.PermAdmin != 0 && slices.ContainsFunc(others, closed) {
-		e.find(warning, "config", s, "anyone can change the ACL of /, other znodes have restrictive ACLs, "+
-			"and admin.operators is not set: a client can make itself the only administrator of /, "+
-			"and the admin server then lets it back up or restore all znodes").
-			advise("Set admin.operators to the identities that take backups, or to an empty value. " +
-				"Or restrict the ACL of /.")
+	inUse := v.ACLsInUse(v.Find(proto.ConfigPath))
+	var names []string
+	for _, admin := range v.ACLAt("/") {
+		restricts := func(list []proto.ACL) bool {
+			return acl.PermsOfWorld(list) != proto.PermAll && !slices.Contains(list, admin)
+		}
+		if admin.Perms != proto.PermAll || !s.cfg.SessionRequireClientSASLAuth && !slices.ContainsFunc(inUse, restricts) {
+			continue
+		}
+		id := admin.ID
+		if admin.Scheme == acl.Digest {
+			id, _, _ = strings.Cut(id, ":") // without the hash
+		}
+		names = append(names, admin.Scheme+":"+id)
 	}
-}
-
-// rootNamesOperators reports whether the admin server takes its operators from the ACL of /.
-func (s *server) rootNamesOperators() bool {
-	set := s.cfg.Admin
-	return set.Enabled && set.Operators == nil && !set.OperatorsOnly
+	if len(names) > 0 {
+		e.find(warning, "config", s, "admin.operators is not set, so snapshot and restore jobs of %s can be refused: "+
+			"Apache ZooKeeper checks only the ACL of /, but paddock requires client access to every znode",
+			strings.Join(names, " and ")).
+			advise("Add the identities of such jobs to admin.operators. If there are none, set admin.operatorsOnly=true.")
+	}
 }

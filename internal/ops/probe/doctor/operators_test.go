@@ -28,11 +28,15 @@ func TestOpenRootWithoutOperators(t *testing.T) {
 		closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "192.0.2.1"}}
 		_, err := client.Create(t.Context(), "/closed", nil, closed, 0)
 		must(t, err)
-		finds("", "warning config .*anyone can change the ACL of /, .* and admin.operators is not set", unset)
+		finds("", "warning config .*admin.operators is not set, so .* jobs of world:anyone can be refused", unset)
 		finds("admin.operatorsOnly=true")
 		finds("admin.operators=", unset)
 		finds("admin.operators=ip:192.0.2.1", unset)
 		finds("admin.enableServer=false")
+		backup := zk.ACL{Perms: proto.PermAll, Scheme: "digest", ID: "backup:9bwhGVEfFLK1CFv02PvQU8yQ4L0="}
+		_, err = client.SetACL(t.Context(), "/", []zk.ACL{backup, {Perms: proto.PermAdmin, Scheme: "world", ID: "anyone"}}, -1)
+		must(t, err)
+		finds("", "warning config .* jobs of digest:backup can be refused", unset)
 		_, err = client.SetACL(t.Context(), "/", []zk.ACL{{Perms: proto.PermRead, Scheme: "world", ID: "anyone"}}, -1)
 		must(t, err)
 		finds("", unset)
