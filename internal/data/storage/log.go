@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"paddock/internal/sys/vfs"
@@ -312,7 +313,7 @@ func withFree(fsys vfs.FS, dir string, err error) error {
 		return err
 	}
 	free, e := fsys.Free(dir)
-	if e != nil {
+	if e != nil || errors.Is(err, syscall.EDQUOT) { // a quota does not show in the free space
 		return fmt.Errorf("%w (free up disk space in %s and restart the server)", err, dir)
 	}
 	return fmt.Errorf("%w (%d KiB are free for this server in %s; free up disk space and restart the server)", err, free>>10, dir)

@@ -49,6 +49,7 @@ func (e *exam) checkTree(s *server, src *storage.Source) (proto.Zxid, error) {
 			advise(s.repairAdvice())
 	}
 	e.checkZnodes(s, v)
+	e.checkDataMode(s, src, v)
 	e.checkOperators(s, v)
 	e.checkIsolation(s, v)
 	e.checkQuotas(s, v)
