@@ -66,23 +66,34 @@ func TestTopsCountsEveryKindOfRequest(t *testing.T) {
 }
 
 func TestTopsHidesProtectedNames(t *testing.T) {
-	servertest.Bubble(t, func(t *testing.T) {
-		for whitelist, want := range map[string]string{"srvr": "not in the whitelist", "*": `"/vault/(hidden)"`, "*,tops": `"/vault/secret"`} {
-			ctx, settings := t.Context(), map[string]string{"4lw.commands.whitelist": whitelist}
-			addr := servertest.Start(t, servertest.Options{Settings: settings}).Addr()
-			ask(t, addr, "tops")
-			c := servertest.Connect(t, addr)
-			closed := []zk.ACL{{Perms: proto.PermAll, Scheme: "ip", ID: "127.0.0.1"}}
-			for _, ops := range [][]zk.Op{
-				{zk.CreateOp("/vault", nil, closed, 0), zk.CreateOp("/vault/secret", nil, zk.OpenACL, 0)},
-				{zk.DeleteOp("/vault/secret", -1), zk.DeleteOp("/vault", -1)},
-			} {
-				_, err := c.Multi(ctx, ops...)
-				must(t, err)
-				if got := ask(t, addr, "tops"); !strings.Contains(got, want) || strings.Contains(got, "secret") != (whitelist == "*,tops") {
-					t.Errorf("with the whitelist %s, tops answers %s", whitelist, got)
+	const hidden, shown = `"/vault/(hidden)"`, `"/vault/secret"`
+	for name, row := range map[string]struct{ whitelist, reader, want, afterDelete string }{
+		"not whitelisted":    {"srvr", "127.0.0.1", "not in the whitelist", "not in the whitelist"},
+		"a stranger":         {"*,tops", "192.0.2.1", hidden, hidden},
+		"a stranger, with *": {"*", "192.0.2.1", hidden, hidden},
+		"a reader":           {"*", "127.0.0.1", shown, hidden},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				settings := map[string]string{"4lw.commands.whitelist": row.whitelist}
+				addr := servertest.Start(t, servertest.Options{Settings: settings}).Addr()
+				ask(t, addr, "tops")
+				c := servertest.Connect(t, addr)
+				check := func(want string, ops ...zk.Op) {
+					_, err := c.Multi(t.Context(), ops...)
+					must(t, err)
+					got := ask(t, addr, "tops")
+					if !strings.Contains(got, want) || strings.Contains(got, "secret") != (want == shown) {
+						t.Errorf("want %s in %s", want, got)
+					}
 				}
-			}
-		}
-	})
+				closed := []zk.ACL{
+					{Perms: proto.PermCreate | proto.PermDelete, Scheme: "world", ID: "anyone"},
+					{Perms: proto.PermRead, Scheme: "ip", ID: row.reader},
+				}
+				check(row.want, zk.CreateOp("/vault", nil, closed, 0), zk.CreateOp("/vault/secret", nil, zk.OpenACL, 0))
+				check(row.afterDelete, zk.DeleteOp("/vault/secret", -1), zk.DeleteOp("/vault", -1))
+			})
+		})
+	}
 }

@@ -34,7 +34,7 @@ func TestManualStatesTheLimitsOfSubtrees(t *testing.T) {
 		}
 	}
 	_, limits, _ := strings.Cut(readText(t, "docs/security/isolation.md"), "## Limits of acl.subtrees")
-	for _, topic := range []string{"not in the data", "downgrade", "rollback", "restore", "`tops`", "/zookeeper/quota"} {
+	for _, topic := range []string{"not in the data", "downgrade", "rollback", "restore", "`dump`", "/zookeeper/quota"} {
 		if !strings.Contains(limits, topic) {
 			t.Errorf("the limits of acl.subtrees do not mention %q", topic)
 		}

@@ -35,7 +35,6 @@ export async function whitelistNotice(signal) {
     h('p', { class: 'hint' },
       'The line includes common words that any member already allows. Keep any others that you need. ',
       'Anyone who can reach a client port can send these commands.',
-      ifHas('tops', ' The tops command shows the names of ACL-protected znodes.'),
       ifHas('dump', ' The dump and wchc commands show the names of ACL-protected znodes.'),
       ifHas('hand', ' The hand command changes the leader.')),
   ]);
