@@ -170,6 +170,20 @@ func TestClientsCannotForgeAuditEvents(t *testing.T) {
 	})
 }
 
+func TestMistypedSchemeHidesTheID(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c, log := single(t, nil)
+		c.SetACL(t.Context(), "/", []zk.ACL{
+			{Perms: proto.PermRead, Scheme: "digets", ID: "joe:hunter2"},
+			{Perms: proto.PermRead, Scheme: "joe", ID: "hunter2"},
+			{Perms: proto.PermRead, Scheme: "x509", ID: "CN=shop"},
+		}, -1)
+		if got := log.String(); !strings.Contains(got, "acl=digets:x:rjoe:x:rx509:CN=shop:r\t") {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
 func TestBarePasswordIsNoUser(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		c, log := single(t, nil)
