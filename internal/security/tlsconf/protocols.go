@@ -55,6 +55,8 @@ func (s *Settings) Template(log *slog.Logger) (*tls.Config, error) {
 		MinVersion:   slices.Min(versions),
 		MaxVersion:   slices.Max(versions),
 		CipherSuites: suites[tls.VersionTLS12],
+		// Scripts read the response to a four-letter word with one call, which returns at most one record.
+		DynamicRecordSizingDisabled: true,
 	}, nil
 }
 
