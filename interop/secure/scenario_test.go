@@ -49,14 +49,13 @@ type cluster struct {
 	leader, follower *servertest.Server
 }
 
+var isolatedSettings = properties{"acl.subtrees": "/*", "maxSessionTimeout": fmt.Sprint(driverSession.Milliseconds())}
+
 func startCluster(t *testing.T) *cluster {
 	c := &cluster{pki: issue(t)}
 	e := servertest.NewEnsemble(t, "ppp", servertest.Options{Command: command(sut)})
 	for _, s := range e.Servers {
-		s.Settings = properties(s.Settings).with(issuedSettings(t, c.pki, s.ID)).with(properties{
-			"acl.subtrees":      "/*",
-			"maxSessionTimeout": fmt.Sprint(driverSession.Milliseconds()),
-		})
+		s.Settings = properties(s.Settings).with(issuedSettings(t, c.pki, s.ID)).with(isolatedSettings)
 	}
 	e.Start()
 	leader := e.Leader()

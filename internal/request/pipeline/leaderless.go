@@ -126,6 +126,8 @@ func (r readOnly) connect(c *Client) (ok bool, why string) {
 	case s == nil || s.Ended():
 		c.sendExpired()
 		return false, ""
+	case !p.mayResume(c):
+		return false, p.refuseOtherIdentity(c)
 	default:
 		p.accept(c, s, nil)
 	}
