@@ -261,6 +261,10 @@ func TestTLSPortsOfAnEnsemble(t *testing.T) {
 		// Only a super user may reconfigure, so the identity must reach the leader.
 		admin, sid := mustLogin(t, addr(followers[0]), certified(ca, "admin")), followers[1]
 		line, _, _ := strings.Cut(c.Members[sid-1], ";")
+		_, _, err := admin.Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{line + ";" + addr(sid)}, Version: -1})
+		if !errors.Is(err, zk.ErrBadArguments) {
+			t.Errorf("a line with one semicolon: %v", err)
+		}
 		moved := fmt.Sprintf("127.0.0.1:%d", freePort(t))
 		text, _, err := admin.Reconfig(t.Context(), zk.Reconfiguration{Joining: []string{line + ";;" + moved}, Version: -1})
 		c.must(err)
