@@ -238,3 +238,46 @@ func TestEveryStepMayBeTheLast(t *testing.T) {
 		}
 	}
 }
+
+// tightDisk has little free space, and notes how many files of /data were open at once.
+type tightDisk struct {
+	vfs.FS
+	free, open, mostOpen int64
+}
+
+func (d *tightDisk) Free(string) (int64, error) { return d.free, nil }
+
+func (d *tightDisk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := d.FS.OpenFile(name, flag, perm)
+	if err != nil || !strings.Contains(name, "data") {
+		return f, err
+	}
+	d.open++
+	d.mostOpen = max(d.mostOpen, d.open)
+	return closeHook{f, func() { d.open-- }}, nil
+}
+
+type closeHook struct {
+	vfs.File
+	closed func()
+}
+
+func (f closeHook) Close() error {
+	f.closed()
+	return f.File.Close()
+}
+
+// A purge frees no space of an open file.
+func TestATightDiskKeepsNoFileOpen(t *testing.T) {
+	t.Parallel()
+	disk := &tightDisk{FS: inMemory(t), free: 8}
+	opt := Options{DataDir: "/data", Fast: true, FS: disk}
+	opt.Memory.Available = plenty
+	backUp(t, opt, "/backup")
+	if disk.mostOpen > 2 {
+		t.Errorf("%d files were open at once", disk.mostOpen)
+	}
+	if got, want := stateOf(t, disk.FS, "/backup", storage.Latest), stateOf(t, disk.FS, "/data", storage.Latest); got != want {
+		t.Errorf("the backup has %s, want %s", got, want)
+	}
+}
