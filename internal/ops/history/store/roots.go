@@ -30,7 +30,7 @@ func loadConfig(ctx context.Context, dial dialFunc) (aws.Config, error) {
 	// LoadDefaultConfig builds the STS client, so the pool must already be in place. It also adds
 	// AWS_CA_BUNDLE or ca_bundle to the pool, which must therefore stay empty until it returns.
 	client := httpClient(dial).WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(client), config.WithLogger(logging.Nop{}),
+	cfg, err := loadWithRoles(ctx, config.WithHTTPClient(client), config.WithLogger(logging.Nop{}),
 		config.WithDefaultsMode(aws.DefaultsModeLegacy)) // other modes replace the dialer, and with it the timeout
 	if err == nil && roots != nil && isEmptyPool(roots) {
 		err = addPublicRoots(roots)
