@@ -12,6 +12,7 @@ import (
 	"text/tabwriter"
 	"unicode"
 
+	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
 	"paddock/internal/ops/probe/control"
 )
@@ -24,9 +25,9 @@ type Control struct {
 
 func (c Control) line(value any, format string, args ...any) error {
 	if c.JSON {
-		return json.NewEncoder(c.To).Encode(value)
+		return json.NewEncoder(jsonWriter{c.To}).Encode(value)
 	}
-	_, err := fmt.Fprintf(c.To, format+"\n", args...)
+	_, err := fmt.Fprintln(c.To, terminal.Escape(fmt.Sprintf(format, args...)))
 	return err
 }
 

@@ -38,7 +38,7 @@ func (o Top) Print(ctx context.Context, w io.Writer, p top.Poller) error {
 		last = f.Top(o.Order, o.Rows)
 		var err error
 		if o.JSON {
-			err = json.NewEncoder(w).Encode(last)
+			err = json.NewEncoder(jsonWriter{w}).Encode(last)
 		} else {
 			_, err = io.WriteString(w, strings.Repeat("\n", min(n, 1))+strings.Join(topTables(last, 0), "\n")+"\n")
 		}
