@@ -128,10 +128,10 @@ func TestTargets(t *testing.T) {
 		{"2181 2181 2181 2181 2181 2181 2181 2181 2181", "plain package2182", "localhost"},
 		{"2182 2182 2182 2182 2182 2182 2182 2182 2182", "plain package2182", "127.0.0.1:1,localhost:2182"},
 		{"2183 2183 2183 2183 2183 2183 2183 2183 2183", "package2182 debian2183", "localhost:2183"},
-		{"2184 2184 2181 2184 -    -    -    2181 2184", "plain remote2184", "localhost:2184"},
+		{"2184 2184 -    2184 -    -    -    -    2184", "plain remote2184", "localhost:2184"},
 		{"2181 2181 -    2181 2181 -    -    -    2181", "unlisted2181 package2182", "localhost:2181"},
-		{"-    -    2181 -    -    -    -    2181 -   ", "plain", "192.0.2.1:2181"}, // the test's network has no route
-		{"-    2182 2182 2182 2182 -    -    2182 -   ", "package2182", "localhost:2182/chroot"},
+		{"-    -    -    -    -    -    -    -    -   ", "plain", "192.0.2.1:2181"}, // the test's network has no route
+		{"-    2182 -    2182 2182 -    -    2182 -   ", "package2182", "localhost:2182/chroot"},
 	} {
 		t.Run(tt.servers+" "+strings.ReplaceAll(tt.variable, "/", ""), func(t *testing.T) {
 			t.Parallel()

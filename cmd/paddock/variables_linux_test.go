@@ -216,20 +216,28 @@ func TestFileCommandsFollowTheServerVariable(t *testing.T) {
 		h.serveMarked("", 2181, 8080)
 		h.serveMarked(packageConfig, 2182, 8082)
 		h.serveMarked(debianConfig, 2183, 8083)
-		const ignored, listed = "ignores PADDOCK_SERVER", foundLocal + packageConfig
-		for variable, texts := range map[string][]string{
-			"localhost:2182":                {listed},
-			"localhost:2182/app":            {listed, "ignores the chroot /app"},
-			"localhost:2182,localhost:2181": {foundDefault},
-			"localhost:2184":                {foundDefault, ignored, "lists no local server"},
-			"localhost:port":                {foundDefault, ignored, "is invalid"},
+		const listed = foundLocal + packageConfig
+		for variable, want := range map[string]struct {
+			reader, backup string
+			fails          bool
+		}{
+			"localhost:2182":                {listed, listed, false},
+			"localhost:2182/app":            {"has the chroot /app", listed, true},
+			"localhost:2182,localhost:2181": {foundDefault, foundDefault, false},
+			"localhost:2184":                {"lists no local server", "lists no local server", true},
+			"localhost:port":                {"is invalid", "is invalid", true},
 		} {
-			for _, line := range []string{"get /port", "history /port", "diff now now", "backup " + t.TempDir()} {
-				out := h.with("PADDOCK_SERVER="+variable).want(line, 0, texts...)
-				if strings.Contains(out, "ignores") != (len(texts) > 1) {
-					t.Errorf("%s with %s:\n%s", line, variable, out)
-				}
+			readerStatus, backupStatus := 0, 0
+			if want.fails {
+				readerStatus = 2
 			}
+			if want.fails && want.backup != listed {
+				backupStatus = 1
+			}
+			for _, line := range []string{"get /port", "history /port", "diff now now"} {
+				h.with("PADDOCK_SERVER="+variable).want(line, readerStatus, want.reader)
+			}
+			h.with("PADDOCK_SERVER="+variable).want("backup "+t.TempDir(), backupStatus, want.backup)
 		}
 		h.with("PADDOCK_SERVER=localhost:2182,localhost:2183").want("get /port", 2, "several local servers", "--from")
 
