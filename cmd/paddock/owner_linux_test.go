@@ -85,6 +85,8 @@ func TestOnlyRootAndTheServersUserAreOwners(t *testing.T) {
 	top := []string{"top", "--interval", "100ms", addr}
 	restore := []string{"restore", "--from", dir + "/data", "--admin", admin}
 	expect(otherUser, "Not authorized(?s).*run the command as root.*cannot create a file in", set...)
+	expect(otherUser, "permission denied; run the command as the server's user", restore...)
+	must(t, exec.Command("chmod", "-R", "o+r", dir+"/data/version-2").Run())
 	expect(otherUser, "403 Forbidden.*run the command as root", restore...)
 	must(t, os.Chmod(filepath.Join(dir, "data/version-2"), 0o777))
 	expect(otherUser, "Not authorized", set...)

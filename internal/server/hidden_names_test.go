@@ -13,10 +13,10 @@ import (
 	"paddock/zk"
 )
 
-// A four-letter word carries no identity. So tops and diag show protected names only if the whitelist lists
-// these words explicitly.
-func testHiddenName(t *testing.T, name string, start func(t *testing.T, whitelist string) *servertest.Server) {
-	for whitelist, shown := range map[string]bool{"*": false, "tops,diag": true} {
+// testHiddenName checks that tops and diag hide a name from an anonymous client. With byWhitelist, they must show it
+// if the whitelist lists these words explicitly.
+func testHiddenName(t *testing.T, name string, byWhitelist bool, start func(*testing.T, string) *servertest.Server) {
+	for whitelist, shown := range map[string]bool{"*": false, "tops,diag": byWhitelist} {
 		servertest.Bubble(t, func(t *testing.T) {
 			s := start(t, whitelist)
 			for _, word := range []string{"tops", "diag"} {
@@ -31,7 +31,7 @@ func testHiddenName(t *testing.T, name string, start func(t *testing.T, whitelis
 
 func TestPlainPortHidesClientsOfTheSecurePort(t *testing.T) {
 	const address = "192.0.2.9"
-	testHiddenName(t, address, func(t *testing.T, whitelist string) *servertest.Server {
+	testHiddenName(t, address, true, func(t *testing.T, whitelist string) *servertest.Server {
 		ca := certtest.NewCA(t)
 		s := servertest.Start(t, tlsOptions(t, ca, ca.Issue("server"), "4lw.commands.whitelist="+whitelist))
 		host := testnet.Of(t).ClientAt(netip.MustParseAddr(address))
@@ -61,7 +61,7 @@ func TestMemoryReportsHideProtectedPaths(t *testing.T) {
 		"by a mandatory login": {"true", zk.OpenACL},
 	} {
 		t.Run(name, func(t *testing.T) {
-			testHiddenName(t, "/jobs", func(t *testing.T, whitelist string) *servertest.Server {
+			testHiddenName(t, "/jobs", false, func(t *testing.T, whitelist string) *servertest.Server {
 				s := servertest.Start(t, servertest.Options{Settings: map[string]string{
 					"4lw.commands.whitelist": whitelist,
 					"memory.dataLimit":       "1M",

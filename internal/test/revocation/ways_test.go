@@ -144,7 +144,9 @@ func (s *site) snapshot(transport *http.Transport) probe {
 		}
 		defer res.Body.Close()
 		_, err = io.Copy(io.Discard, res.Body)
-		s.must(err)
+		if res.Header.Get("X-Error") == "" { // a failed download has no body
+			s.must(err)
+		}
 		return res.StatusCode != http.StatusUnauthorized && res.StatusCode != http.StatusForbidden
 	}
 }

@@ -154,7 +154,7 @@ func TestLoadHasLimitsAndHolders(t *testing.T) {
 
 		create(t, writer, "/billing/a", "", zk.OpenACL)
 		time.Sleep(time.Second)
-		c.Get("/api/v1/load").Want(http.StatusOK, `"figures":"writes=500"`, `"kind":"znodes","name":"/billing"`, "* alone is not enough").Into(&frame)
+		c.Get("/api/v1/load").Want(http.StatusOK, `"figures":"writes=500"`, `"kind":"znodes","name":"/billing"`, "use a certificate that may list them").Into(&frame)
 		if frame.Rules[0].Writes != 1 || frame.Servers[0].Requests != 1 {
 			t.Errorf("%+v", frame)
 		}
