@@ -31,6 +31,9 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 		if cmd.Name() == "keep-members" && f.Name == "wait" { // released as a switch, unlike status --wait TIME
 			return
 		}
+		if f.Name == "address" && (cmd.Name() == "history" || cmd.Name() == "undo") { // a client's, not one to listen on
+			return
+		}
 		same := func(what, value string) {
 			here := use{cmd.CommandPath(), value}
 			if there, ok := first[f.Name+what]; !ok {

@@ -39,11 +39,19 @@ func historyCommand() *cobra.Command {
 		Args:    pastArgs(&opt, 1),
 	})
 	queryFlags(cmd, &opt.Query)
+	clientFlags(cmd, &opt.Who, "only changes")
 	f := cmd.Flags()
 	f.BoolVar(&opt.data, "data", false, "print znode data")
 	f.StringArrayVar(&opt.clients, "clients", nil,
 		"also identify clients from this `FILE`: a client log, an audit log, Apache's log or cons output (repeatable)")
 	return cmd
+}
+
+// clientFlags defines the flags that choose authors by more than their session. Their help begins with what.
+func clientFlags(cmd *cobra.Command, who *past.Who, what string) {
+	f := cmd.Flags()
+	f.Func("user", what+" by this `USER`, such as digest:alice or alice (repeatable)", who.AddUser)
+	f.Func("address", what+" from this `IP` address (repeatable)", who.AddAddress)
 }
 
 func (opt *pastFlags) history(ctx context.Context, files *past.Files, out *output.Records) error {

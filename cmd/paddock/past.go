@@ -99,5 +99,5 @@ func queryFlags(cmd *cobra.Command, q *past.Query) {
 		return q.Since.Set(s)
 	})
 	f.Func("until", "only changes up to this `POINT`", q.Until.Set)
-	f.Func("session", "only the session with this `ID`", q.SetSession)
+	f.Func("session", "only the session with this `ID` (repeatable)", q.SetSession)
 }

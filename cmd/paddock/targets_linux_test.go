@@ -205,7 +205,9 @@ func TestRestoreToAnotherEnsembleAsksOnATerminal(t *testing.T) {
 		}
 		h.want("cli get /port", 0, "2181")
 		onTerminal(restore+"8082", "n\n", 0)
-		h.want(restore+"8080", 0, "another ensemble", "replaces ALL data at localhost:8080")
+		h.want(restore+"8080", 1, "another ensemble", "--force")
+		h.want("cli get /port", 0, "2181")
+		h.want(restore+"8080 --force", 0, "another ensemble", "replaces ALL data at localhost:8080")
 		h.want("cli get /port", 0, "2182")
 	})
 }

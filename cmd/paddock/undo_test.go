@@ -6,6 +6,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -27,16 +28,22 @@ func TestDeletedConfigComesBack(t *testing.T) {
 	undo := "undo /config --since 10m --auth digest:operator:secret" + server
 	wantPast(t, from, "history /config --since 0x6", 0, "time=* op=delete path=/config user=digest:alice *")
 	wantPast(t, from, undo+"/app", 1, "*without a chroot")
-	wantPast(t, from, undo+" --session 0x1", 1, "paddock: no client deleted *", "*add --values*add --acls.")
-	wantPast(t, from, undo+" --session 0x1 --values", 1, "paddock: no client deleted * or changed its value *")
-	wantPast(t, from, undo+" --session 0x1 --acls", 1, "paddock: no client changed an ACL *")
+	wantPast(t, from, "history /config --since 0x6 --user bob --user alice --address 127.0.0.1", 0,
+		"* op=delete path=/config *")
+	wantPast(t, from, "history /config --since 0x6 --user alice --address 10.0.0.1", 0, "*no matching changes*")
+	wantPast(t, from, undo+" --until 0x2", 1, "paddock: no client deleted *", "*add --values*add --acls.")
+	wantPast(t, from, undo+" --session 0x1 --values", 1, "paddock: no client deleted * or changed its value *",
+		"session 0x1 made no *")
+	wantPast(t, from, undo+" --until 0x2 --acls", 1, "paddock: no client changed an ACL *")
 	wantPast(t, from, undo+" --until 0x5 --session 0 -n --json", 0, `{"action":"create","path":"/config","version":1}`,
 		`{"action":"create","path":"/config/db","version":1}`, `{*"created":2,*"dryRun":true,"from":"0x5",*"server":"`+s.Addr()+`",*"to":"0x5",*}`)
 	wantPast(t, from, undo, 0, "2 created, * in 2 transactions")
 	wantPast(t, from, "get /config/db --json", 0, `{*"version":1,*"aversion":1,*"ip:127.0.0.1:r"*"data":"dHdv"}`)
 	wantPast(t, from, "restore --path /config --at 0x2"+server, 1,
+		"paddock: warning: existing ACLs are opened to everyone*: /config/db", "paddock: nothing was written*--force")
+	wantPast(t, from, "restore --path /config --at 0x2 --force"+server, 1,
 		"paddock: warning: existing ACLs are opened to everyone*: /config/db",
-		"paddock: stopped after 0 of 2 *whom the ACL allows*")
+		"paddock: stopped after 0 of 2 *whom the ACL allows*", "  paddock restore --path /config --force * --at 0x2")
 }
 
 func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
@@ -100,7 +107,8 @@ func TestSubtreeFromABackupOverTLS(t *testing.T) {
 	restore := "restore --path /config --server " + s.Addr() +
 		" --tls-keystore " + ca.Issue("operator").KeyStore(certtest.PEM) + " --tls-truststore " + ca.TrustStore(certtest.PEM)
 	wantPast(t, dir, restore+" --at 0x2", 0, "*another ensemble*", "2 created, * in 1 transaction")
-	cmd := paddock(strings.Fields(restore + " --at 0x3 --from -")...)
+	wantPast(t, dir, restore+" --at 0x3", 1, "*another ensemble*", "paddock: nothing was written*--force")
+	cmd := paddock(strings.Fields(restore + " --at 0x3 --from - --force")...)
 	cmd.Stdin = bytes.NewReader(archive)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -159,6 +167,7 @@ func TestUndoOnATerminal(t *testing.T) {
 	sets := slices.Repeat([]zk.Op{zk.SetOp("/a", []byte("x"), -1)}, version)
 	_, err = c.Multi(t.Context(), slices.Concat([]zk.Op{zk.CreateOp("/a", nil, zk.OpenACL, 0)}, sets, []zk.Op{zk.DeleteOp("/a", -1)})...)
 	must(t, err)
+	deletion := c.LastZxid()
 	servertest.Await(t, "the leader's log", func() bool {
 		return paddock("get", "/", "--at", c.LastZxid().String(), "--from", leader.DataDir).Run() == nil
 	})
@@ -170,6 +179,7 @@ func TestUndoOnATerminal(t *testing.T) {
 	servertest.Await(t, "the first write", func() bool { _, exists, _ := c.Exists(t.Context(), "/a"); return exists })
 	status := p.Stop(t, os.Interrupt)
 	screen.Await(t, "run the command again to finish")
+	screen.Await(t, fmt.Sprintf("--max-request 1 --since %s --until %[1]s", deletion))
 	if data, _, err := c.Get(t.Context(), "/a"); string(data) != "x" || status != 1 {
 		t.Errorf("status %d; /a has %q, %v", status, data, err)
 	}

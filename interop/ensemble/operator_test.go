@@ -159,6 +159,7 @@ func (o *operator) run(h *host, command string) string {
 }
 
 // execute runs a shell command, answers its questions, and returns the output. The command must succeed.
+// As the runbook says, undo may leave the znodes that an application has recreated, and its ephemeral ones.
 func (o *operator) execute(h *host, command string) string {
 	o.t.Helper()
 	cmd := o.commandOn(h, "bash", "-e", "-o", "pipefail", "-c", command)
@@ -171,18 +172,20 @@ func (o *operator) execute(h *host, command string) string {
 	defer proc.Kill()
 
 	answers := map[string]string{"Revert which sessions?": o.culprit, "Continue?": "y"}
+	answered := map[string]int{} // a question comes again if the znodes change meanwhile
 	o.waitFor(command+" exits on "+h.host, func() bool {
 		for question, answer := range answers {
-			if strings.Contains(h.read("output"), question) {
+			if strings.Count(h.read("output"), question) > answered[question] {
 				fmt.Fprintln(input, answer)
-				delete(answers, question)
+				answered[question]++
 			}
 		}
 		return proc.Exited()
 	})
 	output, status := h.read("output"), proc.Wait(o.t)
 	o.note("output:\n%s", output)
-	if status != 0 {
+	leftSome := status == 3 && strings.Contains(command, " undo ")
+	if status != 0 && !leftSome {
 		o.t.Fatalf("%s$ %s\n%s(exit status %d)", h.host, command, output, status)
 	}
 	return output

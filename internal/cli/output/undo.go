@@ -15,7 +15,11 @@ import (
 	"paddock/internal/security/acl"
 )
 
-// UndoPlan prints the summary of undo or restore --path, and for a dry run each change before it.
+// maxLeft limits the list of left paths in the text of a real run.
+const maxLeft = 50
+
+// UndoPlan prints the summary of undo or restore --path. Before it come each change of a dry run, and the paths that
+// are left.
 func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, server string, dryRun, asJSON bool) error {
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(fields map[string]any, text string) {
@@ -31,6 +35,17 @@ func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, s
 				fmt.Sprintf("%s %s (version %d)", ch.Action, ch.Path, ch.Version))
 		}
 	}
+	left, leftJSON := p.Left(), []leftPath{}
+	for i, l := range left {
+		switch {
+		case asJSON:
+			leftJSON = append(leftJSON, leftPath{l.Path, l.Reason, l.Why()})
+		case dryRun || i < maxLeft:
+			fmt.Fprintln(out, UndoLeft(l))
+		case i == maxLeft:
+			fmt.Fprintf(out, "left %d more (--dry-run and --json list all)\n", len(left)-maxLeft)
+		}
+	}
 	s := p.Summary()
 	from, to := p.Moments()
 	text := UndoSummary(p)
@@ -40,6 +55,8 @@ func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, s
 	line(map[string]any{"created": s.Created, "set": s.Set, "aclsSet": s.ACLsSet, "deleted": s.Deleted, "raised": s.Raised,
 		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun,
 		"server": server, "from": from.Zxid.String(), "to": to.Zxid.String(),
+		"left":           leftJSON,
+		"gaps":           append([]string{}, p.Gaps()...),
 		"notes":          append([]string{}, p.Notes...),
 		"sessions":       undoSessionsJSON(t.Sessions(), authors),
 		"running":        undoSessionsJSON(p.Running(), authors),
@@ -47,6 +64,15 @@ func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, s
 	}, text)
 	return out.Flush()
 }
+
+type leftPath struct {
+	Path    string      `json:"path"`
+	Reason  undo.Reason `json:"reason"`
+	Message string      `json:"message"`
+}
+
+// UndoLeft describes a path that a plan leaves.
+func UndoLeft(l undo.Left) string { return fmt.Sprintf("left %s: %s", l.Path, l.Why()) }
 
 // UndoSummary counts the changes of a plan.
 func UndoSummary(p *undo.Plan) string {

@@ -16,30 +16,35 @@ const maxUndoSessions = 10
 // UndoSessions prints the first sessions of a list, on two lines each.
 func UndoSessions(w io.Writer, list []undo.Session, authors past.Authors) {
 	for _, s := range list[:min(len(list), maxUndoSessions)] {
-		fmt.Fprint(w, "  ")
-		out := NewRecords(w, false)
-		out.print(undoSessionFields(s, authors)...)
-		out.Flush()
-		if s.Ephemeral > 0 {
-			fmt.Fprintf(w, "    %s\n", s.Where())
-		} else {
-			fmt.Fprintf(w, "    %s to %s  %s\n", past.Stamp(s.First.Time.UnixMilli()), past.Stamp(s.Last.Time.UnixMilli()), s.Where())
-		}
+		by := authors(int64(s.ID), s.Last.Zxid)
+		printUndoSession(w, s, by.User, by.Address, "session", s.ID.String())
 	}
-	if more := len(list) - maxUndoSessions; more > 0 {
+	printMoreSessions(w, len(list))
+}
+
+func printMoreSessions(w io.Writer, total int) {
+	if more := total - maxUndoSessions; more > 0 {
 		fmt.Fprintf(w, "  and %d more (narrow the selection, or list all with --dry-run --json)\n", more)
 	}
 }
 
-func undoSessionFields(s undo.Session, authors past.Authors) []any {
-	by := authors(int64(s.ID), s.Last.Zxid)
-	fields := []any{"session", s.ID.String()}
-	for _, f := range [][2]any{{"deleted", s.Deleted}, {"set", s.Set}, {"acls", s.ACLs}, {"ephemeral", s.Ephemeral}, {"user", by.User}, {"address", by.Address}} {
+func printUndoSession(w io.Writer, s undo.Session, user, address string, fields ...any) {
+	for _, f := range [][2]any{{"deleted", s.Deleted}, {"set", s.Set}, {"acls", s.ACLs}, {"created", s.Created},
+		{"ephemeral", s.Ephemeral}, {"user", user}, {"address", address}} {
 		if f[1] != 0 && f[1] != "" {
 			fields = append(fields, f[0], f[1])
 		}
 	}
-	return fields
+	fmt.Fprint(w, "  ")
+	out := NewRecords(w, false)
+	out.print(fields...)
+	out.Flush()
+	if s.Ephemeral > 0 {
+		fmt.Fprintf(w, "    %s\n", s.Where())
+	} else {
+		first, last := past.Stamp(s.First.Time.UnixMilli()), past.Stamp(s.Last.Time.UnixMilli())
+		fmt.Fprintf(w, "    %s to %s  %s\n", first, last, s.Where())
+	}
 }
 
 func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]any {
@@ -54,6 +59,9 @@ func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]an
 		})
 		if s.ACLs > 0 {
 			objects[len(objects)-1]["aclChanges"] = s.ACLs
+		}
+		if s.Created > 0 {
+			objects[len(objects)-1]["creations"] = s.Created
 		}
 	}
 	return objects

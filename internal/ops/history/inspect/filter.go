@@ -73,7 +73,8 @@ func (f *Filter) hasChange(z proto.Zxid, ms, session int64) bool {
 
 // hasOpenSession is the filter for a snapshot's sessions, which have no path, time or zxid.
 func (f *Filter) hasOpenSession(id int64) bool {
-	return *f == Filter{Query: past.Query{Session: f.Session}} && f.HasSession(id)
+	unlimited := func(q past.Query) bool { return q.Path == "" && q.Since.IsLatest() && q.Until.IsLatest() }
+	return unlimited(f.Query) && unlimited(f.zxids) && f.HasSession(id)
 }
 
 // An Op is a transaction, or one operation of a multi.

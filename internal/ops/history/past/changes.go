@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"paddock/internal/data/change"
-	"paddock/internal/data/session"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/history/manifest"
@@ -47,23 +46,15 @@ type Gap struct {
 type Query struct {
 	Path         string // this znode and its descendants; "" is all
 	Since, Until Moment // both are included; a zero Moment sets no limit
-	Session      *int64 // nil is any
+	Who                 // Changes applies only its sessions, and History all of it
+
+	SessionEnded func(id int64) // if not nil, it is told of each session that ends, in or out of the range
 
 	// Contiguous keeps the changes that are dated before Since, but follow its first transaction because the clock
 	// was set back. A caller that tracks state needs them.
 	Contiguous bool
 
 	typed bool // a user has named Since: see search.beginsAt
-}
-
-// SetSession parses the id of a session, in hexadecimal with 0x or in decimal, and selects it.
-func (q *Query) SetSession(s string) error {
-	id, err := session.ParseID(s)
-	if err != nil {
-		return err
-	}
-	q.Session = new(int64(id))
-	return nil
 }
 
 // Check returns an error if the range is backwards.
@@ -73,9 +64,6 @@ func (q *Query) Check() error {
 	}
 	return nil
 }
-
-// HasSession reports whether q selects a session.
-func (q *Query) HasSession(id int64) bool { return q.Session == nil || *q.Session == id }
 
 // HasPoint reports whether p is in the range.
 func (q *Query) HasPoint(p Point) bool {
@@ -195,6 +183,9 @@ func (s *search) report(st step, changes []Change) error {
 		s.opened[st.txn.Session] = st.to.Time
 	case proto.OpCloseSession:
 		delete(s.opened, st.txn.Session)
+		if s.SessionEnded != nil {
+			s.SessionEnded(st.txn.Session)
+		}
 	}
 	return nil
 }

@@ -54,6 +54,9 @@ func (f *Files) History(ctx context.Context, q Query, clientLogs []string, each 
 		if c.Session != 0 && !a.IsKnown() {
 			unnamed[a.Server] = true
 		}
+		if !q.HasClient(a) {
+			return nil
+		}
 		return each(c, a)
 	}, func(g Gap) error {
 		switch {

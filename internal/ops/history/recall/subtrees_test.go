@@ -83,7 +83,7 @@ func TestUndoOfAParentBelowAListedZnode(t *testing.T) {
 		create(t, ann, "/shop/a", "secret")
 		since := create(t, ann, "/shop/a/public", "")
 		must(t, ann.DeleteAll(ctx, "/shop/a"))
-		_, err = ann.SetACL(ctx, "/shop", zk.OpenACL, zk.AnyVersion)
+		_, err = ann.SetACL(ctx, "/shop", []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}}, zk.AnyVersion)
 		must(t, err)
 		files, err := past.Locate(server.DataDir())
 		must(t, err)

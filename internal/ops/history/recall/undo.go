@@ -6,20 +6,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
-	"paddock/proto"
 	"paddock/zk"
 )
 
 // Undo plans to bring back the deleted znodes that q selects and that the session could read at their deletion.
 // With values it also plans to take back the changes of values that the session could read. For merge, see undo.Options.
-// Any sessions narrow q further.
-func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool, sessions ...proto.SessionID) (*undo.Plan, error) {
+// It returns undo.ErrChangedAgain if later changes leave nothing to write.
+func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool) (*undo.Plan, error) {
 	closed := closedZnodes{}
-	target, err := r.undoTarget(ctx, q, values, sessions, closed)
+	target, err := r.undoTarget(ctx, q, values, closed)
 	if err != nil {
 		return nil, err
 	}
@@ -34,14 +34,31 @@ func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool, ses
 			return nil, denied(w.Path)
 		}
 	}
-	r.Warnings = append(r.Warnings, plan.Warnings()...)
+	left := plan.Left()
+	i := slices.IndexFunc(left, func(l undo.Left) bool { return l.Reason == undo.ValueChanged })
+	if i >= 0 && plan.Summary().Total() == 0 {
+		return nil, fmt.Errorf("%s: %w, so nothing was written", left[i].Path, undo.ErrChangedAgain)
+	}
+	r.Warnings = slices.Concat(r.Warnings, plan.Warnings(), describeLeft(left))
 	plan.Notes = append(plan.Notes, restartAdvice(target)...)
 	return plan, nil
 }
 
+// describeLeft returns a warning for each of the first paths, and counts the others.
+func describeLeft(left []undo.Left) (warnings []string) {
+	const maxListed = 20
+	for _, l := range left[:min(len(left), maxListed)] {
+		warnings = append(warnings, fmt.Sprintf("%s is left: %s", l.Path, l.Why()))
+	}
+	if more := len(left) - maxListed; more > 0 {
+		warnings = append(warnings, fmt.Sprintf("%d more znodes are left (paddock undo --dry-run lists all)", more))
+	}
+	return warnings
+}
+
 // UndoSessions returns the sessions whose changes Undo would revert.
 func (r *Reader) UndoSessions(ctx context.Context, q past.Query, values bool) ([]undo.Session, past.Authors, error) {
-	target, err := r.undoTarget(ctx, q, values, nil, closedZnodes{})
+	target, err := r.undoTarget(ctx, q, values, closedZnodes{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -58,7 +75,7 @@ func (r *Reader) couldReadAt(at string, list []zk.ACL, closed closedZnodes) bool
 }
 
 // undoTarget also fills closed.
-func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool, sessions []proto.SessionID,
+func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool,
 	closed closedZnodes) (*undo.Target, error) {
 	nothing := undo.ErrNothingDeleted
 	if values {
@@ -73,7 +90,7 @@ func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool, sess
 	}
 	var target *undo.Target
 	err := r.archive.alone(ctx, func() (err error) {
-		target, err = undo.FindWithACLs(ctx, r.files, q, undo.Kinds{Values: values}, noteACL, sessions...)
+		target, err = undo.FindWithACLs(ctx, r.files, q, undo.Kinds{Values: values}, noteACL)
 		return err
 	})
 	if target == nil {

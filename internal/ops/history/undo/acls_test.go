@@ -8,7 +8,6 @@ import (
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/test/testnet"
-	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -21,9 +20,10 @@ var (
 	otherACL = world(zk.PermAll &^ zk.PermDelete)
 )
 
-func (s *site) changedACLs(since past.Moment, sessions ...proto.SessionID) *Target {
+func (s *site) changedACLs(since past.Moment, authors ...*site) *Target {
 	s.Helper()
-	target, err := Find(s.ctx, s.files(), past.Query{Path: s.root, Since: since}, Kinds{ACLs: true}, sessions...)
+	q := past.Query{Path: s.root, Since: since, Who: only(authors...)}
+	target, err := Find(s.ctx, s.files(), q, Kinds{ACLs: true})
 	s.must(err)
 	return target
 }
@@ -40,7 +40,7 @@ func TestUndoOfACLs(t *testing.T) {
 		s := newSite(t)
 		r, app := s.root, s.anonymous()
 		want := map[string][]zk.ACL{
-			"/written": zk.OpenACL, "/twice": zk.OpenACL, "/deleted": zk.OpenACL, "/copied": zk.OpenACL,
+			"/written": zk.OpenACL, "/twice": zk.OpenACL, "/deleted": zk.OpenACL, "/copied": wrongACL,
 			"/fixed": otherACL, "/between": otherACL, "/recreated": otherACL,
 		}
 		for name := range want {
@@ -58,7 +58,9 @@ func TestUndoOfACLs(t *testing.T) {
 		app.do(remove(r+"/recreated"), zk.CreateOp(r+"/recreated", nil, otherACL, 0))
 		s.do(setACL(r+"/between", wrongACL))
 
-		s.apply(s.changedACLs(since, s.c.SessionID()), Options{}, warnACLChanged+": "+r+"/fixed", warnReopened)
+		stay := []string{left(InPart, r+"/between"), left(ACLChanged, r+"/copied"), left(DeletedLater, r+"/deleted"),
+			left(ACLChanged, r+"/fixed"), left(DeletedLater, r+"/job"), left(ACLChanged, r+"/recreated")}
+		s.apply(s.changedACLs(since, s), Options{}, append(stay, warnReopened)...)
 		delete(want, "/deleted")
 		for name, list := range want {
 			s.expectACL(r+name, list)
@@ -66,8 +68,7 @@ func TestUndoOfACLs(t *testing.T) {
 		s.expect(r+"/written", "new", 1)
 		s.expectChildren(r, "between", "copied", "fixed", "lock", "recreated", "twice", "written")
 
-		_, err := NewPlan(s.ctx, s.c, s.changedACLs(since, s.c.SessionID()), Options{})
-		s.expectError(err, "has replaced the ACL")
+		s.apply(s.changedACLs(since, s), Options{}, stay...)
 	})
 }
 

@@ -15,22 +15,35 @@ import (
 
 // Apply writes the plan. It stops at the first failure, or between two transactions if ctx ends.
 func (p *Plan) Apply(ctx context.Context) error {
-	done, err := 0, p.addKey(ctx)
-	if err == nil {
-		done, err = p.Plan.Apply(ctx, p.opt.Progress)
-	}
+	done, err := p.write(ctx)
 	if err == nil {
 		return nil
 	} else if errors.Is(err, ctx.Err()) {
 		err = context.Cause(ctx)
 	}
 	advice := p.advise("run the command again to finish", "undo again to finish")
-	widened := func(w *subtree.Write) bool { return w.Create && !slices.Equal(w.Interim, w.ACL) }
-	if (done > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.Writes, widened) {
-		advice += " with the same login: the ACLs of new znodes still have a temporary entry for your identity, " +
+	widened := func(j *job) bool { return (j.Create || j.closesFirst) && !slices.Equal(j.Interim, j.ACL) }
+	if (done > 0 || subtree.InDoubt(err)) && slices.ContainsFunc(p.jobs, widened) {
+		advice += " with the same login: the ACLs of restored znodes still have a temporary entry for your identity, " +
 			"and may deny creates by other clients"
 	}
+	if p.opt.Again != "" {
+		advice += ". Use these zxids, so that it restores the same state:\n  " + p.opt.Again
+	}
 	return fmt.Errorf("stopped after %d of %d transactions: %w; %s", done, p.Transactions(), p.withRemedy(err), advice)
+}
+
+// write returns how many transactions the server has confirmed.
+func (p *Plan) write(ctx context.Context) (int, error) {
+	if err := p.addKey(ctx); err != nil {
+		return 0, err
+	}
+	closed, err := p.closeFirst(ctx)
+	if err != nil {
+		return closed, err
+	}
+	done, err := p.Plan.Apply(ctx, p.opt.Progress)
+	return closed + done, err
 }
 
 // advise chooses between the advice for a command line and that for other callers.

@@ -55,20 +55,15 @@ func TestChangesOfOthersStay(t *testing.T) {
 		colleague.c = s.connect("")
 		between, after, removed := s.root+"/between", s.root+"/after", s.root+"/removed"
 		s.do(create(between, "old"), create(after, "old"), create(removed, "old"))
-		q := past.Query{Path: s.root, Since: s.now(), Session: new(int64(s.c.SessionID()))}
+		q := past.Query{Path: s.root, Since: s.now(), Who: only(s)}
 		s.do(set(between, "mine"), set(after, "mine"), set(removed, "mine"))
 		colleague.do(set(between, "theirs"), set(after, "theirs"), remove(removed))
 		s.do(set(between, "mine again"))
 
-		s.apply(s.changed(q), Options{}, warnChangedAgain+": "+after)
+		s.apply(s.changed(q), Options{}, left(ValueChanged, after), left(InPart, between), left(DeletedLater, removed))
 		s.expect(between, "theirs", 4)
 		s.expect(after, "theirs", 2)
 		s.expectChildren(s.root, "after", "between")
-
-		q.Path = after
-		if _, err := NewPlan(s.ctx, s.c, s.changed(q), Options{}); !errors.Is(err, ErrChangedAgain) {
-			t.Errorf("a plan that takes nothing back: %v", err)
-		}
 	})
 }
 
@@ -84,7 +79,6 @@ func TestValueChangesDuringUndo(t *testing.T) {
 		s.do(set(a, "fixed by hand"))
 		s.expectError(p.Apply(s.ctx), "another client changed it")
 		s.do(remove(a))
-		_, err := NewPlan(s.ctx, s.c, target, Options{})
-		s.expectError(err, "was deleted after")
+		s.apply(target, Options{}, left(DeletedLater, a))
 	})
 }

@@ -101,3 +101,26 @@ func TestPlanStopsBeforeMemoryEnds(t *testing.T) {
 		s.expectError(err, "too little memory")
 	})
 }
+
+// The logs after the gap have no snapshot, and yet they show that a client has retired the znode.
+func TestDeletionAfterAGapIsALaterChange(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		server := zktest.Start(t, zktest.WithTempDir())
+		s := &site{T: t, ctx: t.Context(), addr: server.Addr(), dir: t.TempDir()}
+		for _, path := range []string{"/a", "/b", "/a"} { // each is in a log of four transactions
+			s.c = s.connect("")
+			s.do(create(path, ""), remove(path))
+			s.c.Close()
+			server.Stop()
+			server.Restart()
+		}
+		s.c = s.connect("")
+		s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
+		s.must(os.Remove(filepath.Join(s.dir, "log.5")))
+		q := past.Query{Path: "/a", Since: past.AtZxid(3), Until: past.AtZxid(3)}
+		target, err := Find(s.ctx, s.files(), q, Kinds{})
+		s.must(err)
+		s.apply(target, Options{}, left(DeletedLater, "/a"))
+		s.expectChildren("/", "zookeeper")
+	})
+}

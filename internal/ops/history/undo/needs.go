@@ -3,6 +3,7 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,7 +55,7 @@ func (p *Plan) checkRaise() error {
 	}
 	return fmt.Errorf("the version of %s must rise by %d and its sequence counter by %d, which exceeds the limit: "+
 		"%s --max-raise %d",
-		j.path, max(j.Sets, j.ACLSets), j.Behind, p.advise("add", "run paddock undo with"), j.rise())
+		j.Path, max(j.Sets, j.ACLSets), j.Behind, p.advise("add", "run paddock undo with"), j.rise())
 }
 
 func (p *Plan) noteCost() {
@@ -82,17 +83,17 @@ func (p *Plan) noteForbidden(ctx context.Context) {
 		}
 	}
 	for _, j := range p.jobs {
-		list := j.have.ACL
-		if j.have.Denied != nil {
-			list = j.acl // the files have what the server hides
+		live := j.have
+		if j.denied {
+			live = cmp.Or(j.known, j.then) // the files have what the server hides
 		}
 		if j.Behind > 0 {
-			needs[j.path] |= zk.PermCreate
+			needs[j.Path] |= zk.PermCreate
 		}
 		resumed := hasKey(&j.Write) && len(p.opt.Digests) > 0
-		if !j.Create && !resumed && p.Admits(ctx, j.path, list, needs[j.path]) != nil {
+		if live != nil && !resumed && p.Admits(ctx, j.Path, live.acl, needs[j.Path]) != nil {
 			p.notef("the ACL of %s does not seem to allow these writes: "+
-				"log in as a user whom it allows, for example with --auth-file", j.path)
+				"log in as a user whom it allows, for example with --auth-file", j.Path)
 			return
 		}
 	}

@@ -115,7 +115,7 @@ func (w *witness) finish(target func() *Target) {
 func (w *witness) noteGuards(p *Plan) {
 	for _, j := range p.jobs {
 		if j.Create {
-			w.guarded[j.path] = p.MaxRequest < subtree.MaxRequest && j.Behind > 0 && extends(j.Interim, noCreate(j.acl))
+			w.guarded[j.path] = p.MaxRequest < subtree.MaxRequest && j.Behind > 0 && extends(j.Interim, noCreate(j.ACL))
 		}
 	}
 }

@@ -13,25 +13,28 @@ import (
 	"paddock/zk"
 )
 
-// Restrict drops the znodes at or below the root that allow refuses, and all below them. It
+// Restrict drops the records at or below the root that allow refuses, and all below them. It
 // reports whether it has dropped any, and returns ErrNothingDeleted if it has dropped all.
 func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped bool, err error) {
-	paths := slices.Sorted(maps.Keys(t.znodes)) // parents come first
-	for _, at := range paths {
-		refuses := func(list []zk.ACL) bool { return !allow(at, list) }
-		if tree.Contains(t.root, at) && (t.znodes[path.Dir(at)] == nil || slices.ContainsFunc(t.znodes[at].acls(), refuses)) {
-			delete(t.znodes, at)
-			dropped = true
+	refused := map[string]bool{}
+	for _, r := range t.records { // parents come first
+		// An old value may be a secret, though its znode is open now.
+		states := []*znode{r.value.first, r.value.before, r.deleted, r.then}
+		if r.deleted == nil || r.replaced {
+			states = append(states, r.known)
+		}
+		refuses := func(z *znode) bool { return z != nil && !allow(r.path, z.acl) }
+		if tree.Contains(t.root, r.path) && (refused[path.Dir(r.path)] || slices.ContainsFunc(states, refuses)) {
+			refused[r.path] = true
 		}
 	}
 	needed := map[string]bool{}
-	for _, at := range slices.Backward(paths) {
-		if z := t.znodes[at]; z != nil && (!z.parentOnly || needed[at]) {
-			needed[path.Dir(at)] = true
-		} else {
-			delete(t.znodes, at)
+	for _, r := range slices.Backward(t.records) {
+		if !refused[r.path] && (needed[r.path] || r.isSelected(t.kinds.at(r.path))) {
+			needed[r.path], needed[path.Dir(r.path)] = true, true
 		}
 	}
+	t.records = slices.DeleteFunc(t.records, func(r *record) bool { return !needed[r.path] })
 	hidden := func(key sessionPath, n *tally) bool {
 		return slices.ContainsFunc(n.access, func(a access) bool {
 			for z := a.parent; z != nil && tree.Contains(t.root, z.path); z = z.parent {
@@ -42,34 +45,17 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 			return !allow(key.path, a.acl)
 		})
 	}
-	t.pruneChanges()
-	maps.DeleteFunc(t.changes, hidden)
+	maps.DeleteFunc(t.changes, func(key sessionPath, n *tally) bool { return !needed[key.path] || hidden(key, n) })
 	maps.DeleteFunc(t.lost, hidden)
-	if len(t.znodes) == 0 {
-		return dropped, ErrNothingDeleted
+	maps.DeleteFunc(t.stillLost, func(key sessionPath, _ bool) bool { return t.lost[key] == nil })
+	t.notes = nil // they are about changes outside the selection, which allow has not seen
+	if len(t.records) == 0 {
+		err = ErrNothingDeleted
 	}
-	return dropped, nil
-}
-
-// acls returns the ACLs that have guarded the data of w. An old value may be a secret, though its znode is open now.
-func (w *wanted) acls() [][]zk.ACL {
-	lists := [][]zk.ACL{w.acl}
-	if w.edit != nil {
-		lists = append(lists, w.edit.acls...)
-	}
-	return lists
+	return len(refused) > 0, err
 }
 
 // Below makes t fit a session with a chroot, which must contain its root.
-func (t *Target) Below(chroot string) {
-	all := t.znodes
-	t.chroot, t.root, t.znodes = chroot, relative(chroot, t.root), map[string]*wanted{}
-	for at, z := range all {
-		if tree.Contains(chroot, at) {
-			z.path = relative(chroot, at)
-			t.znodes[z.path] = z
-		}
-	}
-}
+func (t *Target) Below(chroot string) { t.chroot = chroot }
 
 func relative(chroot, at string) string { return cmp.Or(strings.TrimPrefix(at, chroot), "/") }

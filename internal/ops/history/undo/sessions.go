@@ -9,8 +9,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
-	"paddock/internal/data/session"
 	"paddock/internal/ops/history/past"
 	"paddock/proto"
 	"paddock/zk"
@@ -23,21 +23,10 @@ const maxPaths = 3
 type Session struct {
 	ID                            proto.SessionID
 	Deleted, Set, ACLs, Ephemeral int
+	Created                       int
 	First, Last                   past.Point
 	Paths                         []string // the topmost ones, nearest to the root first
 	MorePaths                     int      // topmost paths beyond maxPaths
-}
-
-// ParseSessions parses a comma-separated list of session IDs.
-func ParseSessions(list string) (ids []proto.SessionID, err error) {
-	for text := range strings.SplitSeq(list, ",") {
-		id, err := session.ParseID(strings.TrimSpace(text))
-		if err != nil {
-			return nil, err
-		}
-		ids = append(ids, id)
-	}
-	return ids, nil
 }
 
 // Sessions returns the sessions whose changes t reverts, with the most deletions first.
@@ -79,10 +68,19 @@ type sessionPath struct {
 }
 
 type tally struct {
-	deleted, set, acls, ephemeral int
-	first, last                   past.Point
-	access                        []access // at every counted change, since a path can be recreated with another ACL
+	deleted, set, acls, created, ephemeral int32
+	first, last                            stamp
+
+	access []access // at every counted change, since a path can be recreated with another ACL
 }
+
+// A stamp is a past.Point in a third of the memory.
+type stamp struct {
+	zxid proto.Zxid
+	ms   int64
+}
+
+func (s stamp) point() past.Point { return past.Point{Zxid: s.zxid, Time: time.UnixMilli(s.ms)} }
 
 // access is what decides who may read a znode.
 type access struct {
@@ -91,8 +89,8 @@ type access struct {
 }
 
 // touch returns the tally of a session for z, extended to the given point.
-func (all tallies) touch(id int64, z *znode, at past.Point) *tally {
-	key := sessionPath{id, z.path}
+func (all tallies) touch(id int64, z *znode, p past.Point) *tally {
+	key, at := sessionPath{id, z.path}, stamp{p.Zxid, p.Time.UnixMilli()}
 	if all[key] == nil {
 		all[key] = &tally{first: at}
 	}
@@ -109,15 +107,16 @@ func (all tallies) sessions(chroot string) []Session {
 	for key, t := range all {
 		s, seen := byID[key.session]
 		s.ID = proto.SessionID(key.session)
-		s.Deleted += t.deleted
-		s.Set += t.set
-		s.ACLs += t.acls
-		s.Ephemeral += t.ephemeral
-		if !seen || t.first.Zxid < s.First.Zxid {
-			s.First = t.first
+		s.Deleted += int(t.deleted)
+		s.Set += int(t.set)
+		s.ACLs += int(t.acls)
+		s.Created += int(t.created)
+		s.Ephemeral += int(t.ephemeral)
+		if !seen || t.first.zxid < s.First.Zxid {
+			s.First = t.first.point()
 		}
-		if t.last.Zxid > s.Last.Zxid {
-			s.Last = t.last
+		if t.last.zxid > s.Last.Zxid {
+			s.Last = t.last.point()
 		}
 		if all.isTopmost(key) {
 			s.Paths = append(s.Paths, relative(chroot, key.path))
@@ -132,7 +131,7 @@ func (all tallies) sessions(chroot string) []Session {
 			return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b))
 		})
 		n := min(len(s.Paths), maxPaths)
-		list[i].Paths, list[i].MorePaths = s.Paths[:n], len(s.Paths)-n
+		list[i].Paths, list[i].MorePaths = slices.Clone(s.Paths[:n]), len(s.Paths)-n
 	}
 	return list
 }

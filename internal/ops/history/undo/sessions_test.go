@@ -65,7 +65,8 @@ func TestSessionsOfAnUndo(t *testing.T) {
 		SortByDepth(list)
 		s.expectSessions(list, s.row(2, 0, 0, "/a"), app.row(5, 0, 0, "/z, /jobs/1, /jobs/2 and 1 more"), worker.row(1, 0, 0, "/jobs/4"))
 
-		target, err := Find(s.ctx, s.files(), q, Kinds{Values: true}, editor.c.SessionID(), s.c.SessionID())
+		q.Who = only(editor, s)
+		target, err := Find(s.ctx, s.files(), q, Kinds{Values: true})
 		s.must(err)
 		s.expectSessions(target.Sessions(), s.row(2, 0, 0, "/a"), editor.row(0, 1, 0, "/jobs"))
 		s.apply(target, Options{})
@@ -94,7 +95,8 @@ func TestLostEphemerals(t *testing.T) {
 		s.expectSessions(target.LostEphemerals(), app.row(0, 0, 2, "/new, /old"))
 		s.expectSessions(s.at(r, q.Until).LostEphemerals(), app.row(0, 0, 1, "/late"))
 
-		target, _ = Find(s.ctx, s.files(), q, Kinds{}, app.c.SessionID())
+		q.Who = only(app)
+		target, _ = Find(s.ctx, s.files(), q, Kinds{})
 		s.expectSessions(target.LostEphemerals())
 	})
 }

@@ -125,11 +125,27 @@ func (s *site) plan(target *Target, opt Options) *Plan {
 	return p
 }
 
-func (s *site) apply(target *Target, opt Options, warnings ...string) {
+func left(why Reason, path string) string { return string(why) + " " + path }
+
+// only selects the changes of these sites.
+func only(sites ...*site) (who past.Who) {
+	for _, s := range sites {
+		who.Sessions = append(who.Sessions, int64(s.c.SessionID()))
+	}
+	return who
+}
+
+// apply expects findings that begin as given: first the left paths, and then the warnings.
+func (s *site) apply(target *Target, opt Options, findings ...string) {
 	s.Helper()
 	p := s.plan(target, opt)
-	if !slices.EqualFunc(p.Warnings(), warnings, strings.HasPrefix) {
-		s.Errorf("warnings %q, want %q", p.Warnings(), warnings)
+	var got []string
+	for _, l := range p.Left() {
+		got = append(got, left(l.Reason, l.Path))
+	}
+	got = append(got, p.Warnings()...)
+	if !slices.EqualFunc(got, findings, strings.HasPrefix) {
+		s.Errorf("findings %q, want %q", got, findings)
 	}
 	s.must(p.Apply(s.ctx))
 }

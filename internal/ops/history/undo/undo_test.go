@@ -78,7 +78,8 @@ func TestSelection(t *testing.T) {
 		s.must(other.Delete(s.ctx, s.root+"/other", 0))
 		until := s.now()
 		s.do(remove(s.root + "/late"))
-		target, err := Find(s.ctx, s.files(), past.Query{Path: s.root, Since: since, Until: until, Session: new(int64(s.c.SessionID()))}, Kinds{})
+		q := past.Query{Path: s.root, Since: since, Until: until, Who: only(s)}
+		target, err := Find(s.ctx, s.files(), q, Kinds{})
 		s.must(err)
 		s.apply(target, Options{})
 		s.expectChildren(s.root, "mine")
@@ -124,7 +125,7 @@ func TestConcurrentWriter(t *testing.T) {
 		}
 		refused(s.plan(s.deleted(s.root, then), Options{}), create(b, "new"))
 		s.expectChildren(s.root, "b", "c")
-		s.apply(s.deleted(s.root, then), Options{}, warnDiffers)
+		s.apply(s.deleted(s.root, then), Options{}, left(Replaced, b))
 		s.expect(a, "old", 0)
 		s.expect(b, "new", 0)
 		for _, op := range []zk.Op{set(b, "newer"), set(c, "used"), create(c+"/child", "")} {
@@ -144,9 +145,9 @@ func TestRestoreSparesEphemerals(t *testing.T) {
 		then := s.now()
 		s.do(remove(r+"/a/b"), remove(r+"/a"), zk.CreateOp(r+"/a", []byte("live"), zk.OpenACL, zk.Ephemeral),
 			create(r+"/new", ""), create(r+"/locks", ""), zk.CreateOp(r+"/locks/1", nil, zk.OpenACL, zk.Ephemeral))
-		s.apply(s.at(r, then), Options{KeepNew: true}, warnEphemeral)
+		s.apply(s.at(r, then), Options{KeepNew: true}, left(Ephemeral, r+"/a"), left(Ephemeral, r+"/a/b"))
 		s.expectChildren(r, "a", "locks", "new")
-		s.apply(s.at(r, then), Options{}, warnEphemeral)
+		s.apply(s.at(r, then), Options{}, left(Ephemeral, r+"/a"), left(Ephemeral, r+"/a/b"))
 		s.expectChildren(r, "a", "locks")
 		s.expect(r+"/a", "live", 0)
 	})
@@ -257,7 +258,7 @@ func TestRights(t *testing.T) {
 		if got, _ := s.stored(a); !slices.Equal(got, want) {
 			t.Errorf("ACL %v, want %v", got, want)
 		}
-		s.apply(s.deleted(a, since), Options{}, warnDenied)
+		s.apply(s.deleted(a, since), Options{}, left(Denied, a))
 		s.c = owner
 		s.expect(a, "secret", 1)
 		s.expectChildren(a, "n-0000000000")

@@ -214,7 +214,8 @@ func TestOldSecretsAreNotRestored(t *testing.T) {
 			s.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusForbidden)
 			s.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusNotFound, "NothingDeleted")
 			s.ann.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusOK, "secret")
-			s.ann.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusOK, "secret")
+			want := map[string]string{"/opened": "close the ACL of /opened", "/closed": "secret"}[path]
+			s.ann.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusOK, want)
 		}
 	})
 }

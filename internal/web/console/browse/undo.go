@@ -5,8 +5,10 @@ package browse
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,7 +18,6 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
-	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -39,26 +40,30 @@ func (s selection) parseUndo() (past.Query, error) {
 	return q, err
 }
 
-// sessionIDs rejects an empty list, which must not be taken for all sessions.
-func (b *undoing) sessionIDs() ([]proto.SessionID, error) {
+// narrow adds the sessions to q. It rejects a list that selects none, which must not be taken for all sessions.
+func (b *undoing) narrow(q *past.Query) error {
 	if b.Sessions == nil {
-		return nil, nil
+		return nil
 	}
-	ids, err := undo.ParseSessions(strings.Join(b.Sessions, ","))
-	if err != nil {
-		return nil, api.BadRequest("sessions must list one or more ids such as 0x1000a2b")
+	var listed past.Who
+	if listed.SetSession(strings.Join(b.Sessions, ",")) != nil {
+		return api.BadRequest("sessions must list one or more ids such as 0x1000a2b")
 	}
-	return ids, nil
+	q.Sessions = slices.DeleteFunc(listed.Sessions, func(id int64) bool { return !q.HasSession(id) })
+	if len(q.Sessions) == 0 {
+		return explain(fmt.Errorf("%w: session is not one of sessions", undo.ErrNothingDeleted))
+	}
+	return nil
 }
 
 func undoChanges(r request, b *undoing) error {
 	q, err1 := b.parseUndo()
-	sessions, err2 := b.sessionIDs()
+	err2 := b.narrow(&q)
 	history, err3 := r.history()
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return err
 	}
-	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge, sessions...)
+	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge)
 	if e, ok := errors.AsType[*undo.RepeatError](err); ok {
 		return api.Errorf(http.StatusConflict, "Refused", "%v", err).WithHint("Run: " + r.undoCommand(b, q, e))
 	}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/security/acl"
+	"paddock/zk"
+)
+
+// An old value must never be written where anyone can read it, unless anyone could when it was replaced.
+
+func isPublic(list []zk.ACL) bool { return acl.PermsOfWorld(list)&zk.PermRead != 0 }
+
+// guards returns the jobs of the znodes whose ACL kept old from the public: j itself, and ancestors that acl.subtrees
+// may list. Ancestors matter only if j's planned ACL lets anyone read.
+func (p *Plan) guards(j *job, old *znode) (guards []*job) {
+	if !isPublic(old.acl) {
+		guards = append(guards, j)
+	}
+	for above := j.parent; above != nil && len(old.closedAbove) > 0; above = above.parent {
+		if slices.Contains(old.closedAbove, above.path) && p.target.listed(above.path) {
+			guards = append(guards, above)
+		}
+	}
+	if len(guards) > 0 && !isPublic(j.ACL) {
+		return []*job{j}
+	}
+	return guards
+}
+
+// exposer returns the job whose planned ACL would let anyone read old if it were written to j, or nil.
+func (p *Plan) exposer(j *job, old *znode) *job {
+	for _, guard := range p.guards(j, old) {
+		if isPublic(guard.ACL) && !p.reopens(guard, old, old == j.deleted) {
+			return guard
+		}
+	}
+	return nil
+}
+
+// reopens reports whether only selected changes of guard's ACL had closed old, and they are reverted. That covers
+// a value from before those changes, and the last value, which a reverted ACL would open in an existing znode too.
+func (p *Plan) reopens(guard *job, old *znode, isLast bool) bool {
+	t := guard.acl
+	if !p.target.kinds.ACLs || !t.edited || !slices.Equal(guard.ACL, t.before.acl) {
+		return false
+	}
+	closedAt := t.before.ended
+	return (t.after == nil || !isPublic(t.after.acl)) && closedAt < old.ended && (isLast || old.mzxid < closedAt)
+}
+
+// protect plans to restore the ACLs that close j's old value before that value is written, and not last as usual.
+func (p *Plan) protect(j *job) {
+	if j.source == nil || j.have == nil && !j.Create {
+		return
+	}
+	for _, guard := range p.guards(j, j.source) {
+		switch {
+		case guard.have != nil && isPublic(guard.have.acl) && !isPublic(guard.ACL):
+			guard.closesFirst = true
+		case p.target.rollback && isPublic(guard.ACL):
+			p.warn(warnOpenAbove, guard.Path)
+		}
+	}
+}
+
+// prepareClosing gives the session a temporary entry in each ACL that is closed first and might lock it out.
+func (p *Plan) prepareClosing(ctx context.Context) error {
+	for _, j := range p.jobs {
+		if !j.closesFirst {
+			continue
+		}
+		if err := p.Identify(ctx); err != nil {
+			return err
+		}
+		switch {
+		case p.Rights.Allow(j.ACL, zk.PermAll):
+			j.Interim = j.ACL
+		case p.Rights.LoggedIn():
+			j.Interim = append(slices.Clip(j.ACL), zk.ACL{Perms: zk.PermAll, Scheme: acl.Auth})
+			j.ACLSets = max(j.ACLSets, 2)
+		default:
+			return &subtree.AnonymousError{Path: j.Path}
+		}
+	}
+	return nil
+}
+
+// closeFirst sends the first setACL of each job that protect has marked, and returns how many it has sent.
+func (p *Plan) closeFirst(ctx context.Context) (done int, err error) {
+	for _, j := range p.jobs {
+		if !j.closesFirst {
+			continue
+		}
+		_, stat, err := p.Client.GetACL(ctx, j.Path)
+		if err != nil {
+			return done, err
+		}
+		if stat.Czxid != j.Seen.Czxid {
+			return done, fmt.Errorf("%s: %w", j.Path, subtree.ErrReplaced)
+		}
+		if _, err := p.Client.SetACL(context.WithoutCancel(ctx), j.Path, j.Interim, j.Seen.ACL); err != nil {
+			return done, err
+		}
+		j.Seen.ACL++
+		j.ACLSets--
+		done++
+	}
+	return done, nil
+}

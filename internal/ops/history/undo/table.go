@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"cmp"
+	"slices"
+
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/ops/znodes/value"
+	"paddock/internal/security/acl"
+	"paddock/zk"
+)
+
+// This file is the table of docs/data/history.md#what-undo-does. Comments name its rows.
+//
+//	Row  The selected changes          Later                      Undo                          Decided in
+//	1    deleted it                    nothing                    recreates it                  decideMissing
+//	2    deleted it                    it exists again            finishes an earlier run       decideExisting
+//	3    deleted it                    recreated, then deleted    leaves it, except as parent   decideMissing
+//	4    changed or replaced it        nothing                    restores the value or ACL     judge
+//	5    the same                      changed too, or deleted    leaves it                     judge, decideMissing
+//	6    the same, around another's    nothing                    reverts the last run          judge
+//	7    created it                    nothing, no child stays    deletes it                    decideCreated
+//	8    the same                      a change, or a child       leaves it                     decideCreated
+//
+// A path that is as it was before its selected changes is never reported as left.
+
+// decide plans the writes of all jobs, or gives each the reason why it is left.
+func (p *Plan) decide() {
+	for _, j := range p.jobs { // parents first: a child depends on their existence and their ACLs
+		p.decidePath(j)
+	}
+	for _, j := range slices.Backward(p.jobs) { // children first: they decide which parents must exist
+		if j.Delete && (j.childrenStay > 0 || j.isNeeded) {
+			j.Delete, j.left = false, ChildStays
+		}
+		j.Create = j.Create || j.isNeeded && j.have == nil && !j.denied
+		switch {
+		case j.parent == nil:
+		case j.Create:
+			j.parent.isNeeded = true
+		case j.Delete:
+			j.parent.childrenStay--
+		}
+	}
+	for _, j := range p.jobs {
+		p.raise(j)
+		p.protect(j)
+	}
+}
+
+func (p *Plan) decidePath(j *job) {
+	r, kinds := *j.record, p.target.kinds.at(j.path) // a copy, since another plan may follow
+	if j.denied {
+		if r.isSelected(kinds) {
+			j.left = Denied
+		}
+		return
+	}
+	r.catchUp(j.have)
+	switch {
+	case j.aboveChroot:
+	case p.rollsBack(j):
+		p.decideRollback(j)
+	case j.have == nil:
+		p.decideMissing(j, &r, kinds)
+	case r.created != nil:
+		p.decideCreated(j, &r, kinds)
+	default:
+		p.decideExisting(j, &r, kinds)
+	}
+}
+
+// base returns the state that a recreation starts from, or nil if no plan creates the path.
+func (r *record) base(kinds Kinds) *znode {
+	switch {
+	case !kinds.deletions():
+		return nil
+	case r.created != nil:
+		return r.then
+	}
+	return cmp.Or(r.deleted, r.then)
+}
+
+// restored returns the states from which the path gets its value and its ACL.
+func (r *record) restored(kinds Kinds) (value, list *znode) {
+	pick := func(t *track, requested bool) *znode {
+		if requested && t.before != nil && r.created == nil {
+			return t.before
+		}
+		return r.base(kinds)
+	}
+	return pick(&r.value, kinds.Values), pick(&r.acl, kinds.ACLs)
+}
+
+// decideMissing decides on a path that does not exist.
+func (p *Plan) decideMissing(j *job, r *record, kinds Kinds) {
+	oldValue, oldACL := r.restored(kinds)
+	var exposed bool
+	if base := r.base(kinds); base != nil { // any such path may be needed as a parent
+		exposed = !p.prepareCreate(j, base, oldValue, oldACL)
+	}
+	switch {
+	case r.created != nil: // rows 7 and 8: it is gone
+		j.left = r.beforeCreation()
+	case !r.isSelected(kinds), r.removedBy == server: // it would be gone without the selected changes too
+	case r.removedBy == other, !kinds.deletions(): // rows 3 and 5
+		j.left = DeletedLater
+	case j.blocked != "":
+		j.left = j.blocked
+	case exposed: // row 1, with the value that it had last
+		j.Create, j.left = true, Exposed
+	default: // row 1
+		valueLeft, aclLeft := r.value.remainder(oldValue, sameValue), r.acl.remainder(oldACL, sameACL)
+		j.Create, j.left = true, cmp.Or(valueLeft, aclLeft)
+	}
+}
+
+// prepareCreate says how a missing znode would be created, or sets j.blocked. It reports false if oldValue would be
+// exposed. The znode then gets the value of base, unless that would be exposed too.
+func (p *Plan) prepareCreate(j *job, base, oldValue, oldACL *znode) bool {
+	if parent := j.parent; parent.blocked != "" {
+		j.blocked, j.toClose = parent.blocked, parent.toClose
+		return true
+	}
+	j.ACL, j.Owner = oldACL.acl, base.owner
+	if oldValue.owner == 0 {
+		j.Owner = 0 // the server must not delete a value that was persistent
+	}
+	j.toClose = p.exposer(j, oldValue)
+	safe := j.toClose == nil || p.target.rollback // a rollback asks for consent instead
+	if !safe {
+		oldValue = base
+		if p.exposer(j, base) != nil {
+			j.blocked = Exposed
+		}
+	}
+	j.Data, j.source = oldValue.data, oldValue
+	return safe
+}
+
+// decideCreated decides on an existing path that the selected changes created.
+func (p *Plan) decideCreated(j *job, r *record, kinds Kinds) {
+	if base := r.base(kinds); base != nil { // an earlier run may have recreated it as a parent
+		p.finishACL(j, base)
+	}
+	if r.createdChanged || !r.isCreation(j.have) { // row 8
+		j.left = CreatedAndChanged
+		return
+	}
+	j.Delete, j.left = true, r.beforeCreation() // row 7, unless decide finds that a child stays
+}
+
+// beforeCreation returns InPart if the path had selected changes before another author deleted it.
+func (r *record) beforeCreation() Reason {
+	if r.value.first != nil || r.acl.first != nil {
+		return InPart
+	}
+	return ""
+}
+
+// decideExisting decides on the value and the ACL of any other existing path.
+func (p *Plan) decideExisting(j *job, r *record, kinds Kinds) {
+	oldValue, oldACL := r.restored(kinds)
+	if r.deleted != nil && kinds.deletions() {
+		j.left = j.otherType(r.deleted, oldValue)
+		if j.left != "" {
+			return
+		}
+	}
+	have := *j.have
+	if known := r.known; known != nil && known.czxid == have.czxid && known.aversion == have.aversion {
+		have.acl = known.acl // the files have the password hashes that the server may hide
+	} else if oldACL != nil && slices.Equal(have.acl, acl.Redact(oldACL.acl)) {
+		have.acl = oldACL.acl
+	}
+	if oldACL != nil && p.finishACL(j, oldACL) { // row 2
+		have.acl = oldACL.acl
+	}
+	if !r.isSelected(kinds) {
+		return
+	}
+
+	revertACL, aclLeft := r.judge(&r.acl, &have, kinds.ACLs, sameACL)
+	if revertACL {
+		j.ACL, j.newACL = oldACL.acl, true
+		if subtree.Reopens(have.acl, j.ACL) {
+			p.warn(warnReopened, j.Path)
+		}
+	}
+	if !kinds.deletions() {
+		j.left = aclLeft
+		return
+	}
+
+	revertValue, valueLeft := r.judge(&r.value, &have, kinds.Values, sameValue)
+	switch {
+	case revertValue && !p.replaceValue(j, oldValue, oldValue.data):
+		valueLeft = Exposed
+	case valueLeft == ValueChanged && p.opt.Merge:
+		valueLeft = p.merge(j, r)
+	}
+	j.left = cmp.Or(valueLeft, aclLeft)
+}
+
+// judge decides on the value or the ACL of an existing znode.
+func (r *record) judge(t *track, have *znode, requested bool, same func(a, b *znode) bool) (revert bool, left Reason) {
+	if t.first == nil {
+		return false, ""
+	}
+	want := t.before
+	if !requested && !r.replaced {
+		want = r.deleted // as in row 1
+	}
+	switch {
+	case requested && t.running() && !same(have, want): // rows 4 and 6
+		return true, t.remainder(want, same)
+	case same(have, t.first): // rows 2 and 5: it is as it was
+		return false, ""
+	case same(have, want): // an earlier run has done what it could
+		return false, t.remainder(want, same)
+	case t.running(): // row 4, but this kind was not requested
+		return false, Replaced
+	case r.deleted != nil && !r.replaced: // row 2
+		return false, ExistsAgain
+	case t == &r.acl: // row 5
+		return false, ACLChanged
+	}
+	return false, ValueChanged
+}
+
+// remainder returns InPart if an earlier run of selected changes stays once the track is back at restored (row 6).
+func (t *track) remainder(restored *znode, same func(a, b *znode) bool) Reason {
+	if t.first != t.before && !same(t.first, restored) {
+		return InPart
+	}
+	return ""
+}
+
+// otherType returns a reason if the server would remove the existing znode, but not one of the earlier states.
+func (j *job) otherType(earlier ...*znode) Reason {
+	switch {
+	case j.have.isEphemeral():
+		return Ephemeral
+	case j.have.owner != 0 && slices.ContainsFunc(earlier, func(z *znode) bool { return z.owner == 0 }):
+		return Expiring
+	}
+	return ""
+}
+
+// finishACL plans the last step of an earlier run that stopped with a temporary ACL, and reports whether there is one.
+func (p *Plan) finishACL(j *job, want *znode) bool {
+	ours := want.czxid != j.have.czxid || want == j.acl.before && want.aversion != j.have.aversion && !j.acl.running()
+	if !ours || !p.unfinished(want.acl, j.have.acl) {
+		return false
+	}
+	j.ACL, j.newACL = want.acl, true
+	return true
+}
+
+// replaceValue plans to write data, which comes from old. It reports false if that would expose it.
+func (p *Plan) replaceValue(j *job, old *znode, data []byte) bool {
+	j.toClose = p.exposer(j, old)
+	if j.toClose == nil {
+		j.Data, j.source = data, old
+	}
+	return j.toClose == nil
+}
+
+// merge takes the last run out of a value that was changed again, if it can, and returns why the path is still left.
+func (p *Plan) merge(j *job, r *record) Reason {
+	before, after := r.value.before, r.value.after
+	// Under another ACL, the success of a merge could reveal a secret. The same bytes again are a later decision.
+	if !sameACL(before, after) || sameValue(after, j.have) || r.removedBy == other {
+		return ValueChanged
+	}
+	merged, ok := value.TakeBack(j.Path, before.data, after.data, j.have.data)
+	switch {
+	case !ok:
+		return ValueChanged
+	case !value.Same(merged, j.have.data) && !p.replaceValue(j, before, merged):
+		return Exposed
+	}
+	return Merged
+}
+
+// raise completes the write of a job. If the znode was lost and is back, its versions and its counter must reach those
+// of the lost one.
+func (p *Plan) raise(j *job) {
+	if j.denied || j.aboveChroot || j.Delete || j.have == nil && !j.Create {
+		return
+	}
+	have, base := cmp.Or(j.have, &znode{}), j.base(p.target.kinds.at(j.path))
+	newValue := j.source != nil
+	if base != nil && !have.isEphemeral() && (base.czxid != have.czxid || p.rollsBack(j)) {
+		oldValue, oldACL := j.restored(p.target.kinds)
+		if !p.opt.NoVersions && (newValue || sameValue(have, base) || sameValue(have, oldValue)) {
+			j.Sets = max(0, int(base.version)-int(have.version))
+		}
+		if !p.opt.NoVersions && (j.Create || j.newACL || sameACL(have, base) || sameACL(have, oldACL)) {
+			j.ACLSets = max(0, int(base.aversion)-int(have.aversion))
+		}
+		if !p.opt.NoCounters {
+			j.Behind = max(0, int(j.counter)-int(have.counter))
+			p.warnIfUnknown(j)
+		}
+	}
+	switch {
+	case j.Create:
+	case j.newACL && base == nil:
+		j.Replace(newValue, false)
+		j.RevertACL(j.ACL)
+	default:
+		j.Replace(newValue, j.newACL)
+	}
+	if j.newACL && !p.unfinished(j.ACL, have.acl) && p.Rights.Allow(j.ACL, zk.PermAdmin) {
+		j.Interim = j.ACL // a stop between two of its setACLs then leaves a state that the next plan recognizes
+	}
+}
+
+// warnIfUnknown warns if the files end before the path was last deleted or recreated.
+func (p *Plan) warnIfUnknown(j *job) {
+	end := p.target.known
+	deletedUnseen := j.Create && j.parent.pzxid > end
+	recreatedUnseen := !j.Create && j.have.czxid > end && (j.deleted != nil || p.rollsBack(j))
+	if j.known != nil && (deletedUnseen || recreatedUnseen) {
+		p.warn(warnUnknown, j.Path)
+	}
+}
