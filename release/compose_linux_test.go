@@ -213,6 +213,13 @@ func TestComposeWithoutALogVolume(t *testing.T) {
 		p.run(t, "up --detach")
 	}
 	up("")
+	p.await(t, "exec zk zkCli.sh create /first", "Created /first")
+	p.run(t, "down")
+	up("")
+	p.await(t, "exec zk zkCli.sh ls /", "[first, zookeeper]")
+	p.run(t, "down --volumes")
+
+	up("ZOO_DATA_LOG_DIR=/datalog") // as in the official image and earlier releases
 	p.await(t, "exec zk zkCli.sh create /lost", "Created /lost")
 	contains(t, p.run(t, "logs"), "would lose the data in /datalog")
 	p.run(t, "down")
@@ -220,7 +227,10 @@ func TestComposeWithoutALogVolume(t *testing.T) {
 	up("")
 	p.await(t, "logs", "ZOO_ACCEPT_LOSS=")
 	up(regexp.MustCompile(`ZOO_ACCEPT_LOSS=[\w-]+`).FindString(p.run(t, "logs")))
-	p.await(t, "exec zk zkCli.sh ls /", "zookeeper")
+	p.await(t, "exec zk zkCli.sh create /kept", "Created /kept")
+	p.run(t, "down")
+	up("")
+	p.await(t, "exec zk zkCli.sh ls /", "[kept, zookeeper]")
 }
 
 // importConfluent makes the image confluent. It has the user, the directories and the volumes of

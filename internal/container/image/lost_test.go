@@ -195,6 +195,17 @@ func TestLogsStayOnTheOnlyLastingVolume(t *testing.T) {
 	}
 }
 
+func TestLogsAreNotLostTwice(t *testing.T) {
+	root := withMounts(t, "/data /datalog::/docker/volumes/"+strings.Repeat("5e", 32)+"/_data")
+	put(t, root+"/data/version-2/snapshot.5", "")
+	put(t, root+"/data/.paddock.server", `{"dataDir": "/data", "dataLogDir": "/datalog"}`)
+	refusal := launch(standalone(t, root, ""))
+	s, cfg := standalone(t, root, regexp.MustCompile(`ZOO_ACCEPT_LOSS=[\w-]+`).FindString(fmt.Sprint(refusal)))
+	if err := launch(s, cfg); err != nil || cfg.DataLogDir != "/data" || len(s.Warnings) != 1 {
+		t.Errorf("the logs go to %s, with the warnings %q and the error %v", cfg.DataLogDir, s.Warnings, err)
+	}
+}
+
 func TestEnsembleInMemoryOwesNoRecord(t *testing.T) {
 	for mounts, want := range map[string]bool{
 		"/record /data":       true,
