@@ -85,11 +85,12 @@ func TestCopiesWarnOfOpenZnodes(t *testing.T) {
 
 func TestCopiesWarnOfReopenedZnodes(t *testing.T) {
 	const reopened = subtree.WarnReopened + " (to avoid this"
+	const kept = "existing znodes keep their ACLs"
 	const topLevel = "top-level znodes get an ACL that is open to all, although the root is protected: /new\n"
 	for name, tt := range map[string]struct{ command, input, want string }{
-		"overwritten":   {"cp -f /open /shop", "", reopened},
+		"overwritten":   {"cp -f /open /shop", "", kept},
 		"made readable": {"cp -f /public /shop", "", reopened},
-		"recreated":     {"import -", "-/shop\n/shop=a=x", reopened},
+		"recreated":     {"import -", "-/shop\n/shop=a=x", kept},
 		"-k":            {"cp -k /open /shop", "", ""},
 		"--no-acl":      {"cp -f --no-acl /open /shop", "", ""},
 		"closed":        {"cp -f /shop /open", "", ""},
@@ -100,6 +101,9 @@ func TestCopiesWarnOfReopenedZnodes(t *testing.T) {
 			asOperator(t, addr, "create /shop x auth::cdrwa", "create /open y",
 				"create /public x auth::cdrwa,world:anyone:r", "setAcl / auth::cdrwa,world:anyone:r")
 			_, stderr, status := lines(t, tt.input, split("-server "+addr+" -auth digest:ops:secret "+tt.command)...)
+			if tt.want == kept {
+				try(t, addr, "", "get /shop", exitFailed, "Insufficient permission")
+			}
 			warns := strings.Contains(stderr, "warning")
 			if status != exitOK || !strings.Contains(stderr, tt.want) || warns != (tt.want != "") {
 				t.Errorf("%s: status %d, %q", name, status, stderr)

@@ -7,7 +7,8 @@
 //
 // Data and lists go to stdout; "Created", errors and warnings to stderr. The exit status is 0
 // on success, 1 if the command failed, 2 if it was not understood and 127 if it does not
-// exist; lock and elect pass on the status of their program. With several commands the last one sets the status.
+// exist; lock and elect pass on the status of their program, and diff has the statuses of diff(1). With several
+// commands the last one sets the status.
 package shell
 
 import (
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
@@ -32,6 +34,10 @@ const (
 	exitFailed  = 1
 	exitUsage   = 2
 	exitUnknown = 127
+
+	// diff has those of diff(1).
+	exitDifferent = 1
+	exitTrouble   = 2
 
 	// lock and elect also have these, and the statuses of their program.
 	exitBusy      = 124 // as timeout(1)
@@ -83,6 +89,9 @@ func (s *shell) do(ctx context.Context, words []string) int {
 	if errors.Is(err, errNoCommand) {
 		return exitUnknown
 	}
+	if errors.As(err, new(troubleError)) {
+		return exitTrouble
+	}
 	return exitFailed
 }
 
@@ -103,8 +112,17 @@ func (s *shell) execute(ctx context.Context, words []string) error {
 	if slices.Equal(args, []string{"-?"}) {
 		return s.explain(cmd)
 	}
-	return cmd.explainUsage(s.run(ctx, cmd, args))
+	err := cmd.explainUsage(s.run(ctx, cmd, args))
+	if err != nil && cmd.compares {
+		return troubleError{err}
+	}
+	return err
 }
+
+// A troubleError is the error of a command whose status 1 reports a difference.
+type troubleError struct{ error }
+
+func (e troubleError) Unwrap() error { return e.error }
 
 // explainUsage replaces errUsage with the syntax of c. It returns other errors unchanged.
 func (c *command) explainUsage(err error) error {
@@ -269,6 +287,13 @@ func (s *shell) dial(ctx context.Context) (*zk.Client, error) {
 		}()
 	}
 	return s.login.Dial(ctx, s.added...)
+}
+
+// words returns a client for four-letter words.
+func (s *shell) words() words.Client {
+	ask := s.login.Words(target.ProbeTime)
+	ask.Dial = s.login.NetDial()
+	return ask
 }
 
 // close ends the session, if there is one.

@@ -24,6 +24,7 @@ type command struct {
 	value     bool              // -i and -f can give the word after the path: see shell.takeValue
 	offline   bool              // needs no session of the shell
 	wholeTree bool              // works outside the chroot: see shell.base
+	compares  bool              // the status is 1 for a difference, and 2 for an error
 	// check, if not nil, validates the arguments before the shell connects.
 	check func(a *arguments) error
 	run   func(ctx context.Context, s *shell, a *arguments) error
@@ -83,26 +84,30 @@ func init() {
 		{name: "whoami", run: runWhoAmI},
 
 		// zkCli does not have these.
-		{name: "cp", form: "[-n] [-f|-k] [--no-acl] [--no-counters|--max-raise n] source target", options: "nfkACM:", min: 2, max: 2, run: runCopy,
-			long: copyOptions, check: checkCopy},
+		{name: "cp", form: "[-n] [-f|-k] [--prune] [--no-acl] [--no-counters] [--max-raise n] source target",
+			options: "nfkPACM:", min: 2, max: 2, run: runCopy, long: copyOptions, check: checkCopy},
+		{name: "diff", form: "[--no-acl] file|- [target]", options: "A", min: 1, max: 2, run: runDiff, compares: true,
+			long: map[string]string{"--no-acl": "-A"}},
 		{name: "du", form: "[-d depth] [path]", options: "d:", max: 1, run: runDu},
 		{name: "edit", form: "[-b] path", options: "b", min: 1, max: 1, run: runEdit},
 		{name: "elect", form: "path -- program [arguments]", min: 2, max: math.MaxInt, offline: true, check: checkProgram, run: runElect},
-		{name: "export", form: "[-n] [--zkui] [--no-acl] path [file]", options: "nzA", min: 1, max: 2, run: runExport,
-			long: map[string]string{"--dry-run": "-n", "--zkui": "-z", "--no-acl": "-A"}},
+		{name: "export", form: "[-n] [--zkui] [--no-acl] [--no-counters] path [file]", options: "nzAC", min: 1, max: 2,
+			run: runExport, long: map[string]string{"--dry-run": "-n", "--zkui": "-z", "--no-acl": "-A",
+				"--no-counters": "-C"}},
 		{name: "find", form: "[path] [-name glob] [-type ephemeral|persistent] [-size [+|-]bytes] [-mtime +|-age] " +
 			"[-maxdepth depth] [-mindepth depth]",
 			options: "n:t:s:m:d:D:", max: 1, run: runFind, after: map[string]string{"-type": "ephemeral persistent"},
 			long: map[string]string{"-name": "-n", "-type": "-t", "-size": "-s", "-mtime": "-m", "-maxdepth": "-d",
 				"-mindepth": "-D"}},
 		{name: "grep", form: "[-i] [-l] [-F] pattern [path]", options: "ilF", min: 1, max: 2, run: runGrep},
-		{name: "import", form: "[-n] [-f|-k] [--no-acl] [--no-counters|--max-raise n] file|- [target]", options: "nfkACM:", min: 1, max: 2, run: runImport,
-			long: copyOptions, check: checkCopy},
+		{name: "import", form: "[-n] [-f|-k] [--prune] [--no-acl] [--no-counters] [--max-raise n] file|- [target]",
+			options: "nfkPACM:", min: 1, max: 2, run: runImport, long: copyOptions, check: checkCopy},
 		{name: "lock", form: "[-t time] path -- program [arguments]", options: "t:", min: 2, max: math.MaxInt, check: checkProgram, run: runLock},
 		{name: "multi", form: "'operation'... | -i | -f file", options: "if:", max: math.MaxInt, offline: true,
 			long: valueOptions, run: runMulti},
-		{name: "mv", form: "[-n] [--no-counters|--max-raise n] source target", options: "nCM:", min: 2, max: 2, run: runMove,
-			long: map[string]string{"--dry-run": "-n", "--no-counters": "-C", "--max-raise": "-M"}, check: checkCopy},
+		{name: "mv", form: "[-n] [--no-counters] [--max-raise n] source target", options: "nCM:", min: 2, max: 2,
+			run: runMove, check: checkCopy,
+			long: map[string]string{"--dry-run": "-n", "--no-counters": "-C", "--max-raise": "-M"}},
 		{name: "tree", form: "[-d depth] [path]", options: "d:", max: 1, run: runTree},
 		{name: "watch", form: "[-f] [-R] [-d] path", options: "fRd", min: 1, max: 1, run: runWatch},
 	}

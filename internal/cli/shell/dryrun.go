@@ -31,22 +31,27 @@ func (s *shell) summary(o object, dry bool, text string) error {
 	return s.answer(o, text)
 }
 
-// dryRunOnSubtree prints what deleteall or setAcl -R would do. Deletions come in their order, and ACLs parents first.
-func (s *shell) dryRunOnSubtree(ctx context.Context, a *arguments, action subtree.Action) error {
-	paths, unlisted, err := subtree.Paths(ctx, s.c, a.word(0), s.progress(), s.printError)
+func (s *shell) dryRunDeleteAll(ctx context.Context, root string) error {
+	paths, err := subtree.PathsToDelete(ctx, s.site(), root, s.progress(), s.printError)
 	if err != nil {
 		return err
 	}
 	defer paths.Close()
-	field, words := "aclsSet", "ACLs set"
-	if action == subtree.Delete {
-		if unlisted != nil { // deleteall would delete nothing
-			return unlisted
-		}
-		field, words = "deleted", "deleted"
-	}
-	if err := paths.Backward(func(path *string) error { return s.wouldDo(ctx, action, *path) }); err != nil {
+	if err := paths.Backward(func(path *string) error { return s.wouldDo(ctx, subtree.Delete, *path) }); err != nil {
 		return err
 	}
-	return cmp.Or(s.summary(object{"path": a.word(0), field: paths.Len()}, true, fmt.Sprint(paths.Len(), " ", words)), unlisted)
+	return s.summary(object{"path": root, "deleted": paths.Len()}, true, fmt.Sprint(paths.Len(), " deleted"))
+}
+
+func (s *shell) dryRunSetACLs(ctx context.Context, root string) error {
+	paths, unlisted, err := subtree.Paths(ctx, s.c, root, s.progress(), s.printError)
+	if err != nil {
+		return err
+	}
+	defer paths.Close()
+	if err := paths.Backward(func(path *string) error { return s.wouldDo(ctx, subtree.SetACL, *path) }); err != nil {
+		return err
+	}
+	err = s.summary(object{"path": root, "aclsSet": paths.Len()}, true, fmt.Sprint(paths.Len(), " ACLs set"))
+	return cmp.Or(err, unlisted)
 }

@@ -18,6 +18,13 @@ func errorText(err error) []string {
 	if e, ok := errors.AsType[multiError](err); ok {
 		return append(errorText(e.error), e.outcome)
 	}
+	if e, ok := errors.AsType[*subtree.ForbiddenError](err); ok {
+		lines := errorText(e.Unwrap())
+		for _, reason := range e.Reasons {
+			lines = append(lines, oneLine(reason))
+		}
+		return append(lines, "Nothing was written.")
+	}
 	if bad, ok := errors.AsType[*zk.PathError](err); ok {
 		return []string{bad.Reason}
 	}

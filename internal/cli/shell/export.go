@@ -21,11 +21,12 @@ func runExport(ctx context.Context, s *shell, a *arguments) error {
 	if s.json && a.has('z') && !toFile {
 		return badf("--zkui with --json needs a file")
 	}
-	d, err := s.load(ctx, a)
+	d, err := s.load(ctx, s.site(), a)
 	if err != nil {
 		return err
 	}
 	defer d.Close()
+	d.NoCounters = a.has('C')
 	format := d.WriteJSON
 	if a.has('z') {
 		if err := d.CheckZkui(); err != nil {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paddock/internal/config/shellenv"
-	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
@@ -180,9 +179,7 @@ func (s *shell) permissionHint(ctx context.Context, cmd *command, e *zk.Error) s
 // listedClause returns a clause about the listed znode above a path, or "" if there is none.
 // It uses only the setting and the path, so it does not reveal which znodes exist.
 func (s *shell) listedClause(ctx context.Context, conjunction, at string) string {
-	ask := s.login.Words(target.ProbeTime)
-	ask.Dial = s.login.NetDial()
-	patterns, err := ask.Subtrees(ctx, s.c.Server())
+	patterns, err := s.words().Subtrees(ctx, s.c.Server())
 	if err != nil {
 		return fmt.Sprintf(" (%s that of an ancestor in acl.subtrees)", conjunction)
 	}

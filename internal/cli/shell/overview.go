@@ -39,6 +39,7 @@ var commandGroups = []struct {
 		{"mv", "move a subtree"},
 		{"export", "save a subtree as JSON"},
 		{"import", "load znodes from an export"},
+		{"diff", "compare an export with the live tree"},
 	}},
 	{"Watches and locks", []commandSummary{
 		{"watch", "wait for a change and print it"},

@@ -10,7 +10,6 @@ import (
 
 	"paddock/internal/consensus/diag"
 	"paddock/internal/data/tree"
-	"paddock/internal/ops/target"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/proto"
 	"paddock/zk"
@@ -111,9 +110,7 @@ func runSetQuota(ctx context.Context, s *shell, a *arguments) error {
 
 // enforcesQuotas reports whether the server is known to have enforceQuota=true. Only the word diag reveals that.
 func (s *shell) enforcesQuotas(ctx context.Context) bool {
-	ask := s.login.Words(target.ProbeTime)
-	ask.Dial = s.login.NetDial()
-	text, err := ask.Ask(ctx, s.c.Server(), "diag")
+	text, err := s.words().Ask(ctx, s.c.Server(), "diag")
 	var report diag.Diagnostics
 	return err == nil && json.Unmarshal([]byte(text), &report) == nil && report.Changeable["enforceQuota"] == "true"
 }

@@ -24,7 +24,7 @@ func TestSubtreesOnTerminal(t *testing.T) {
 	p.sees(" 6] ").types("cp --json /app /copy\r").sees(`"created":6`)
 	p.sees(" 7] ").types("deleteall /app\r").sees("listing ", "deleting [", "6/6 znodes")
 	p.sees(" 8] ").types("setAcl -R /copy/db world:anyone:r\r").sees("[y/N] ").types("y\r").sees("listing ", "setting [", "3/3 ACLs")
-	p.sees(" 9] ").types("deleteall -n /copy\r").sees("6 deleted (dry run)", "The dry run read from "+addr,
+	p.sees(" 9] ").types("deleteall -n /copy/key\r").sees("1 deleted (dry run)", "The dry run read from "+addr,
 		" at zxid 0x")
 	p.sees(" 10] ").types(ctrlD).exits(exitOK)
 	if !strings.Contains(p.screen.String(), "├── \x1b[34mdb\x1b[0m") {

@@ -191,3 +191,12 @@ func TestImportWarnsOfTheSumOfItsCounters(t *testing.T) {
 		t.Errorf("status %d, stdout %q, stderr %q", status, stdout, stderr)
 	}
 }
+
+func TestInputsOfImport(t *testing.T) {
+	addr := serverWith(t, "create /a\ncreate /a/null")
+	try(t, addr, `{"format":1,"root":"/a","znodes":[]}`, "import --prune -", exitFailed, "has no znodes")
+	try(t, addr, `{"format":1,"root":"/a","znodes":[]}`, "diff -", exitDifferent, "2 surplus")
+	try(t, addr, succeed(t, addr, "export", "--zkui", "/a"), "diff -", exitOK)
+	try(t, addr, "/a=k=1\n/a=k=2", "import -", exitOK, "repeated key: /a/k")
+	diff(t, succeed(t, addr, "get", "/a/k"), "2\n")
+}

@@ -194,9 +194,9 @@ func runDeleteAll(ctx context.Context, s *shell, a *arguments) error {
 		return badf("-b argument must be greater than zero")
 	}
 	if a.has('n') {
-		return s.dryRunOnSubtree(ctx, a, subtree.Delete)
+		return s.dryRunDeleteAll(ctx, a.word(0))
 	}
-	deleted, err := subtree.DeleteAll(ctx, s.c, a.word(0), int(batch), s.progress(), s.printError)
+	deleted, err := subtree.DeleteAll(ctx, s.site(), a.word(0), int(batch), s.progress(), s.printError)
 	if err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	}
 	switch {
 	case a.has('n'):
-		return s.dryRunOnSubtree(ctx, a, subtree.SetACL)
+		return s.dryRunSetACLs(ctx, a.word(0))
 	case a.has('R'):
 		return s.done(a, s.setACLs(ctx, a.word(0), acl, version))
 	}

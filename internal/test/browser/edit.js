@@ -342,7 +342,7 @@ export const tests = {
     await site.cli('stat', '/imported/job-0000000000');
   },
 
-  async 'a copy, a move and an import keep the sequence counters, unless their box is cleared'(tab, { address, cli }) {
+  async 'a copy, a move and an import keep the sequence counters, unless they are told to drop them'(tab, { address, cli }) {
     tab.expectFailure(404); // the znode on the screen is moved away
     await put(address, { '/counted/a/gone': '', '/counted/b/gone': '' });
     for (const name of ['a', 'b']) await cli('delete', `/counted/${name}/gone`);
@@ -355,7 +355,7 @@ export const tests = {
         await tab.press(action);
         if (action === 'Import') await tab.field('File').setInputFiles(file);
         await tab.field(label).fill(target);
-        if (!keep) await tab.dialog.getByLabel('Keep sequence counters').uncheck();
+        if (!keep) await tab.dialog.getByLabel('Sequence counters').selectOption('none');
         await tab.press('Preview');
         await tab.confirm(action);
         assert.match(String(await cli('create', '--json', '-s', `${target}/n-`)), keep ? /n-0000000001/ : /n-0000000000/, target);

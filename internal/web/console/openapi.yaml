@@ -679,6 +679,7 @@ paths:
                 existing: { $ref: "#/components/schemas/Existing" }
                 noAcl: { type: boolean, description: "New znodes get an open ACL, and others keep their ACL." }
                 noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
+                dropHighCounters: { type: boolean, description: "Drop the counters that cannot be kept, instead of refusing." }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -701,6 +702,7 @@ paths:
                 path: { type: string }
                 target: { type: string }
                 noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
+                dropHighCounters: { type: boolean, description: "Drop the counters that cannot be kept, instead of refusing." }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -735,6 +737,7 @@ paths:
         - { name: existing, in: query, schema: { $ref: "#/components/schemas/Existing" } }
         - { name: noAcl, in: query, schema: { type: boolean } }
         - { name: noCounters, in: query, schema: { type: boolean } }
+        - { name: dropHighCounters, in: query, schema: { type: boolean } }
         - { name: dryRun, in: query, schema: { type: boolean } }
         - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
       requestBody:

@@ -99,7 +99,7 @@ func (s *sender) send(ctx context.Context) error {
 		if err := s.check(ctx, acls); err != nil {
 			return err
 		}
-		return Each(len(acls), func(i int) error { return s.setACLs(ctx, acls[i], false) })
+		return each(len(acls), inFlightStats, func(i int) error { return s.setACLs(ctx, acls[i], false) })
 	})
 }
 
@@ -190,7 +190,7 @@ func (s *sender) check(ctx context.Context, writes []*Write) error {
 	if err := s.Client.Sync(ctx, writes[0].Path); err != nil {
 		return err
 	}
-	return Each(len(writes), func(i int) error {
+	return each(len(writes), inFlightStats, func(i int) error {
 		w := writes[i]
 		stat, exists, err := s.Client.Exists(ctx, w.Path)
 		if w.newACL && errors.Is(err, zk.ErrNoAuth) { // setACL needs only the admin permission
@@ -230,7 +230,7 @@ func (s *sender) narrow(ctx context.Context, created int, inDoubt bool) (failed 
 		return w.widened && createsBefore < created
 	}, func(widened []*Write) error {
 		failures := make([]error, len(widened))
-		Each(len(widened), func(i int) error {
+		each(len(widened), inFlightStats, func(i int) error {
 			if err := s.setACLs(ctx, widened[i], inDoubt); !errors.Is(err, zk.ErrNoNode) {
 				failures[i] = err
 			}

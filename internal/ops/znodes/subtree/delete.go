@@ -5,22 +5,29 @@ package subtree
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"paddock/internal/ops/progress"
+	"paddock/internal/sys/spool"
+	"paddock/proto"
 	"paddock/zk"
 )
 
 // NewDeletion returns the writes that delete the znodes that are now at and below roots, and passes
 // each of those to visit, parents first. The plan takes no other: it stops at a new child, and at a
 // znode that was created again. It takes any value, or a busy subtree could never go.
-// No root may be at or below another.
-func NewDeletion(ctx context.Context, c *zk.Client, roots []string, visit func(*Node)) (*Copy, error) {
-	p := emptyCopy(c, CopyOptions{})
+// It fails with a *ForbiddenError if an ACL would stop it. No root may be at or below another.
+func NewDeletion(ctx context.Context, site *Site, roots []string, visit func(*Node)) (*Copy, error) {
+	p, c := emptyCopy(site, CopyOptions{}), site.c
 	add := func(n *Node) error {
 		if n.Denied != nil {
 			return n.Denied // nobody can say what the deletion would take
 		}
+		if err := p.permits.visit(ctx, n); err != nil {
+			return err
+		}
+		p.permits.need(ctx, zk.PermDelete, n.Path)
 		visit(n)
 		return p.deletes.Add(step{Znode: Znode{Path: n.Path, Seen: Versions{n.Stat.Czxid, zk.AnyVersion, n.Stat.Aversion}}})
 	}
@@ -29,12 +36,21 @@ func NewDeletion(ctx context.Context, c *zk.Client, roots []string, visit func(*
 			if reserved(c, root) {
 				return ErrReserved
 			}
-			if err := c.Sync(ctx, root); err != nil {
+			if err := zk.CheckPath(root); err != nil {
 				return err
 			}
-			if err := Walk(ctx, c, root, Reading{}, add); err != nil {
-				return err
-			}
+		}
+		if err := c.Sync(ctx, roots[0]); err != nil {
+			return err
+		}
+		if err := p.permits.readAncestors(ctx, roots...); err != nil {
+			return err
+		}
+		if err := walkAll(ctx, c, roots, Reading{ParentACL: true}, add); err != nil {
+			return err
+		}
+		if err := p.permits.confirm(ctx); err != nil {
+			return err
 		}
 		return p.schedule(ctx)
 	}
@@ -48,18 +64,44 @@ func NewDeletion(ctx context.Context, c *zk.Client, roots []string, visit func(*
 // ErrUndeleted means that DeleteAll left some znodes.
 var ErrUndeleted = errors.New("some of the subtree could not be deleted")
 
+// PathsToDelete is like [Paths], but fails unless DeleteAll can delete all of them.
+func PathsToDelete(ctx context.Context, site *Site, root string, line progress.Reporter,
+	skipped func(error)) (*spool.List[string], error) {
+	if slices.Contains([]string{"/", proto.ZookeeperPath, proto.QuotaPath, proto.ConfigPath}, site.full(root)) &&
+		zk.CheckPath(root) == nil {
+		return nil, &zk.Error{Op: "delete", Path: root, Code: zk.ErrBadArguments}
+	}
+	permits := newPermits(site)
+	paths, unlisted, err := listPaths(ctx, site.c, root, Reading{ParentACL: true}, line, skipped, func(n *Node) error {
+		err := permits.visit(ctx, n)
+		permits.need(ctx, zk.PermDelete, n.Path)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = unlisted
+	if err == nil {
+		err = permits.confirm(ctx)
+	}
+	if err != nil {
+		paths.Close()
+		return nil, err
+	}
+	return paths, nil
+}
+
 // DeleteAll deletes a subtree in transactions of at most batch znodes, and returns their number.
 // Unlike a [Plan] it takes any version, and goes on after a refused transaction, whose error it
-// passes to failed. It deletes nothing if it cannot list everything.
-func DeleteAll(ctx context.Context, c *zk.Client, root string, batch int, line progress.Reporter, failed func(error)) (int, error) {
-	paths, unlisted, err := Paths(ctx, c, root, line, failed)
+// passes to failed. It deletes nothing if it cannot list everything, or if an ACL would stop it.
+func DeleteAll(ctx context.Context, site *Site, root string, batch int, line progress.Reporter,
+	failed func(error)) (int, error) {
+	c := site.c
+	paths, err := PathsToDelete(ctx, site, root, line, failed)
 	if err != nil {
 		return 0, err
 	}
 	defer paths.Close()
-	if unlisted != nil {
-		return 0, unlisted
-	}
 	line.Start("deleting", int64(paths.Len()), "znodes")
 	defer line.Clear()
 	deleted := 0

@@ -33,7 +33,7 @@ func TestDeletionTakesOnlyWhatItListed(t *testing.T) {
 					ops = append(ops, zk.CreateOp("/a/b/", nil, zk.OpenACL, zk.Sequential))
 				}
 				_, err1 := c.Multi(ctx, ops...)
-				plan, err2 := NewDeletion(ctx, c, []string{"/a"}, func(*Node) {})
+				plan, err2 := NewDeletion(ctx, siteOf(t, c), []string{"/a"}, func(*Node) {})
 				_, err3 := c.Multi(ctx, tt.meanwhile...)
 				if err := errors.Join(err1, err2, err3); err != nil {
 					t.Fatal(err)

@@ -46,7 +46,11 @@ var badFiles = []struct{ name, text, want string }{
 	{"line after CR", "\r\n#\r/a=b", "line 3: expected"},
 	{"outside", document(`{"path":"/ab"}`), "outside"},
 	{"relative", "/a=..=x", "not a valid path"},
-	{"twice", "/a=b=1\n/a=b=2", "twice"},
+	{"two values", document(`{"path":"/a","data":"1","data":"2"}`), "key appears twice"},
+	{"two ACLs", document(`{"path":"/a","acl":[{"perms":"r"}],"acl":[{"perms":"r"}]}`), "key appears twice"},
+	{"misspelled field in an ACL", document(`{"path":"/a","acl":[{"perm":"r"}]}`), "unknown field"},
+	{"listed without an ACL", document(`{"path":"/a","listed":true}`), "needs an ACL"},
+	{"gzip", "\x1f\x8b\x08\x00", "compressed with gzip"},
 	{"no value", "#\n/a=b", "line 2: expected"},
 	{"root deleted", "-/", "cannot delete"},
 	{"written and deleted", "/a=b=1\n-/a/b", "after writing it"},
@@ -127,7 +131,10 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		d, err := Parse(t.Context(), strings.NewReader(text), 1<<20)
-		if err != nil || slices.ContainsFunc(znodesOf(t, d), func(z Znode) bool { return z.Delete }) {
+		isDeletion := func(z Znode) bool { return z.Delete }
+		samePath := func(a, b Znode) bool { return a.Path == b.Path }
+		if err != nil || slices.ContainsFunc(znodesOf(t, d), isDeletion) ||
+			len(slices.CompactFunc(znodesOf(t, d), samePath)) < d.Len() { // only zkui's format has these
 			return
 		}
 		var out bytes.Buffer
@@ -142,6 +149,14 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%+v became %+v", znodesOf(t, d), znodesOf(t, again))
 		}
 	})
+}
+
+func TestHugeACLIsRefused(t *testing.T) {
+	text := document(`{"path":"/a","acl":[` + strings.Repeat("{},", 4*maxACLEntries) + `{}]}`)
+	_, err := Parse(t.Context(), strings.NewReader(text), 8<<20)
+	if err == nil || !strings.Contains(err.Error(), "more than") {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestEntriesAreLimited(t *testing.T) {

@@ -11,11 +11,15 @@ import (
 	"unicode/utf8"
 
 	"paddock/internal/security/acl"
+	"paddock/zk"
 )
 
 // An export is one document, so that a truncated file does not parse:
 //
 //	{"format":1,"root":"/a","znodes":[…]}
+//
+// If some znodes are closed only by acl.subtrees, the listed znodes have "listed":true, and "listedAncestor" has the
+// one above the root. Releases that cannot keep such znodes closed refuse these fields.
 const jsonFormat = 1
 
 type jsonZnode struct {
@@ -24,6 +28,7 @@ type jsonZnode struct {
 	Binary  []byte    `json:"dataBase64,omitempty"`
 	ACL     []jsonACL `json:"acl,omitempty"`
 	Counter int32     `json:"counter,omitempty"`
+	Listed  bool      `json:"listed,omitempty"`
 }
 
 type jsonACL struct {
@@ -34,9 +39,18 @@ type jsonACL struct {
 
 // WriteJSON writes d with one znode on each line, which suits diff. No call of w.Write splits a character.
 func (d *Dump) WriteJSON(w io.Writer) error {
-	_, err := fmt.Fprintf(w, `{"format":%d,"root":%s,"znodes":[`, jsonFormat, marshal(d.Root))
+	ancestor := ""
+	if d.above != nil && d.hasProtectors() {
+		above := jsonZnode{Path: d.above.path, ACL: encodeACL(d.above.acl)}
+		ancestor = fmt.Sprintf(`"listedAncestor":%s,`, marshal(above))
+	}
+	_, err := fmt.Fprintf(w, `{"format":%d,"root":%s,%s"znodes":[`, jsonFormat, marshal(d.Root), ancestor)
 	if comma := ""; err == nil {
 		err = d.each(func(z *Znode, children int32) error {
+			z.Listed = z.Listed && d.hasProtectors()
+			if d.NoCounters {
+				z.Counter = 0
+			}
 			_, err := fmt.Fprintf(w, "%s\n%s", comma, marshal(z.encode(children)))
 			comma = ","
 			return err
@@ -65,15 +79,19 @@ func IsText(data []byte) bool {
 }
 
 func (z *Znode) encode(children int32) jsonZnode {
-	j := jsonZnode{Path: z.Path, Binary: z.Data}
+	j := jsonZnode{Path: z.Path, Binary: z.Data, ACL: encodeACL(z.ACL), Listed: z.Listed}
 	if z.Data != nil && IsText(z.Data) {
 		j.Text, j.Binary = new(string(z.Data)), nil
 	}
 	if z.Counter > children { // the children alone raise it so far
 		j.Counter = z.Counter
 	}
-	for _, a := range z.ACL {
-		j.ACL = append(j.ACL, jsonACL{a.Scheme, a.ID, acl.PermLetters(a.Perms)})
-	}
 	return j
+}
+
+func encodeACL(list []zk.ACL) (entries []jsonACL) {
+	for _, a := range list {
+		entries = append(entries, jsonACL{a.Scheme, a.ID, acl.PermLetters(a.Perms)})
+	}
+	return entries
 }

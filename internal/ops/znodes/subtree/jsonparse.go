@@ -10,9 +10,6 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
-
-	"paddock/internal/security/acl"
-	"paddock/zk"
 )
 
 var errForeignJSON = errors.New("this JSON is not a paddock export: " +
@@ -37,6 +34,8 @@ func (d *Dump) parseJSON(r io.Reader, nextEntry func()) (err error) {
 			}
 		case strings.EqualFold(name, "root"):
 			err = dec.Decode(&d.Root)
+		case strings.EqualFold(name, "listedAncestor") && d.above == nil:
+			err = d.parseAncestor(dec)
 		case strings.EqualFold(name, "znodes") && !hasZnodes:
 			hasZnodes, err = true, d.parseZnodes(dec, nextEntry)
 		case format == 0:
@@ -64,22 +63,44 @@ func (d *Dump) parseJSON(r io.Reader, nextEntry func()) (err error) {
 	return nil
 }
 
+func (d *Dump) parseAncestor(dec *json.Decoder) error {
+	var e jsonEntry
+	if err := dec.Decode(&e); err != nil {
+		return fmt.Errorf(`"listedAncestor": %w`, err)
+	}
+	z, err := e.decode()
+	switch {
+	case err != nil:
+		return fmt.Errorf(`"listedAncestor": %w`, err)
+	case z.ACL == nil:
+		return errors.New(`"listedAncestor" has no ACL`)
+	case !isPublic(z.ACL):
+		d.above, d.anyListed = &protector{z.Path, z.ACL}, true
+	}
+	return nil
+}
+
 func (d *Dump) parseZnodes(dec *json.Decoder, nextEntry func()) error {
 	if t, err := dec.Token(); err != nil || t == nil {
 		return err
 	} else if t != json.Delim('[') {
 		return errForeignJSON
 	}
+	var lastACL aclField
 	for n := 1; dec.More(); n++ {
 		nextEntry()
-		var j jsonZnode
+		j := jsonEntry{ACL: aclField{text: lastACL.text, list: lastACL.list}}
 		if err := dec.Decode(&j); err != nil {
+			if j.Path.value != "" {
+				err = fmt.Errorf("%q: %w", j.Path.value, err)
+			}
 			return fmt.Errorf(`entry %d of "znodes": %w`, n, err)
 		}
 		z, err := j.decode()
 		if err != nil {
-			return fmt.Errorf("%q: %w", j.Path, err)
+			return fmt.Errorf("%q: %w", z.Path, err)
 		}
+		lastACL, d.anyListed = j.ACL, d.anyListed || z.Listed
 		if err := d.add(z); err != nil {
 			return err
 		}
@@ -112,29 +133,4 @@ func (u *utf8Reader) Read(p []byte) (n int, _ error) {
 	}
 	u.rest = b[:copy(b, b[end:])]
 	return n, u.err
-}
-
-func (j *jsonZnode) decode() (Znode, error) {
-	z := Znode{Path: j.Path, Data: j.Binary, Counter: j.Counter}
-	switch {
-	case j.ACL != nil && len(j.ACL) == 0:
-		return z, errors.New("the ACL is empty")
-	case j.Text != nil && j.Binary != nil:
-		return z, errors.New("data and dataBase64 exclude each other")
-	case j.Counter < 0:
-		return z, errors.New("the counter is negative")
-	case j.Text != nil:
-		z.Data = []byte(*j.Text)
-	}
-	for _, a := range j.ACL {
-		entry := zk.ACL{Scheme: a.Scheme, ID: a.ID}
-		for _, letter := range a.Perms {
-			if acl.PermBit(letter) == 0 {
-				return z, fmt.Errorf("unknown permission %q", letter)
-			}
-			entry.Perms |= acl.PermBit(letter)
-		}
-		z.ACL = append(z.ACL, entry)
-	}
-	return z, nil
 }

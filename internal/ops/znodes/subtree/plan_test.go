@@ -8,8 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/progress"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/test/testnet"
 	"paddock/zk"
 	"paddock/zktest"
@@ -45,9 +48,14 @@ func dumpOf(t *testing.T, znodes []Znode) *Dump {
 	return d
 }
 
+func siteOf(t *testing.T, c *zk.Client) *Site {
+	return NewSite(c, &dial.Login{}, words.Client{Timeout: time.Minute, Dial: testnet.NetDial(t)})
+}
+
 func plan(t *testing.T, c *zk.Client, znodes []Znode) *Copy {
 	t.Helper()
-	p, err := NewCopy(t.Context(), c, dumpOf(t, znodes), znodes[0].Path, CopyOptions{Policy: Overwrite}, progress.None)
+	opt := CopyOptions{Policy: Overwrite}
+	p, err := NewCopy(t.Context(), siteOf(t, c), dumpOf(t, znodes), znodes[0].Path, opt, progress.None)
 	must(t, err)
 	t.Cleanup(p.Close)
 	return p
@@ -120,7 +128,7 @@ func TestMoveLosesNoWrite(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
 				ctx, c := t.Context(), serverWith(t, family(tc.children, tc.size))
-				p, err := NewMove(ctx, c, "/a", "/b", CopyOptions{}, progress.None)
+				p, err := NewMove(ctx, siteOf(t, c), "/a", "/b", CopyOptions{}, progress.None)
 				must(t, err)
 				_, err = c.Multi(ctx, tc.write)
 				must(t, err)
@@ -171,7 +179,7 @@ func TestMoveSeesMoreThanVersions(t *testing.T) {
 		const child = "/a/0000"
 		for _, change := range []string{"created again", "new ACL"} {
 			ctx, c := t.Context(), serverWith(t, family(1, 1))
-			p, err := NewMove(ctx, c, "/a", "/b", CopyOptions{}, progress.None)
+			p, err := NewMove(ctx, siteOf(t, c), "/a", "/b", CopyOptions{}, progress.None)
 			must(t, err)
 			if change == "new ACL" {
 				_, err = c.SetACL(ctx, child, zk.ReadACL, 0)
@@ -191,7 +199,7 @@ func TestAddressGetsNoGrant(t *testing.T) {
 		for id, want := range map[string]bool{"127.0.0.1": true, "127.0.0.0/8": true, "127.000.000.001": true, "192.0.2.0/24": false} {
 			c, d := zktest.Start(t).Connect(), family(1, 0)
 			d[0].ACL = []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: id}}
-			p, err := NewCopy(t.Context(), c, dumpOf(t, d), "/a", CopyOptions{}, progress.None)
+			p, err := NewCopy(t.Context(), siteOf(t, c), dumpOf(t, d), "/a", CopyOptions{}, progress.None)
 			if err == nil {
 				_, err = p.Apply(t.Context(), progress.None)
 			}
@@ -251,7 +259,8 @@ func TestLargeCopy(t *testing.T) {
 
 		// A conflict at the end is seen before the first write.
 		znodes = append(znodes, Znode{Path: "/a/0/new"}, Znode{Path: "/a/9", Data: []byte("other")})
-		if _, err := NewCopy(ctx, c, dumpOf(t, znodes), "/a", CopyOptions{}, progress.None); !errors.Is(err, ErrDiffers) {
+		_, err := NewCopy(ctx, siteOf(t, c), dumpOf(t, znodes), "/a", CopyOptions{}, progress.None)
+		if !errors.Is(err, ErrDiffers) {
 			t.Errorf("a conflict: %v", err)
 		}
 	})
@@ -262,7 +271,7 @@ func TestDeletesComeFirst(t *testing.T) {
 		c := serverWith(t, family(2, 1))
 		d, err := Parse(t.Context(), strings.NewReader("/a/0000=x=1\n-/a\n-/a/0001\n-/none/none\n-/a/0000\n/=a-b=2"), 1<<20)
 		must(t, err)
-		p, err := NewCopy(t.Context(), c, d, "/", CopyOptions{}, progress.None)
+		p, err := NewCopy(t.Context(), siteOf(t, c), d, "/", CopyOptions{}, progress.None)
 		must(t, err)
 		var got []string
 		must(t, p.Changes(func(ch Change) error {

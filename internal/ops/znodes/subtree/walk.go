@@ -3,7 +3,8 @@
 // Package subtree reads, stores and writes whole subtrees through a client.
 //
 // [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats.
-// [NewCopy] compares a Dump with a server, and plans the difference. A large Dump or Copy lies in a
+// [NewCopy] compares a Dump with a server, and plans the difference, which [Diff] only reports.
+// A large Dump or Copy lies in a
 // temporary file until its Close. A [Plan] is the one writer
 // of subtrees, also for other planners. It names the version of each znode that it overwrites or
 // deletes, so it stops at a change by another client. Nothing here is a snapshot: each znode is
@@ -82,6 +83,11 @@ func Survey(ctx context.Context, c *zk.Client, root string, r Reading, visit fun
 // Paths returns root and the paths that a [Survey] finds below it, parents first. unlisted is
 // ErrUnlisted if that has skipped some. The caller closes the list.
 func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporter, skipped func(error)) (paths *spool.List[string], unlisted, err error) {
+	return listPaths(ctx, c, root, Reading{}, line, skipped, func(*Node) error { return nil })
+}
+
+func listPaths(ctx context.Context, c *zk.Client, root string, r Reading, line progress.Reporter, skipped func(error),
+	visit func(*Node) error) (paths *spool.List[string], unlisted, err error) {
 	paths = spool.NewList(func(path *string) int { return len(*path) })
 	line.Start("listing", 0, "znodes")
 	defer line.Clear()
@@ -89,7 +95,7 @@ func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporte
 		paths.Close()
 		return nil, nil, err
 	}
-	err = Survey(ctx, c, root, Reading{}, func(n *Node) error {
+	err = Survey(ctx, c, root, r, func(n *Node) error {
 		if line.Add(1); n.Denied != nil {
 			line.Clear() // skipped may print
 		}
@@ -98,7 +104,7 @@ func Paths(ctx context.Context, c *zk.Client, root string, line progress.Reporte
 				return err
 			}
 		}
-		return nil
+		return visit(n)
 	}, skipped)
 	if err != nil && err != ErrUnlisted {
 		paths.Close()

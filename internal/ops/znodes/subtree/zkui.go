@@ -31,11 +31,14 @@ func (d *Dump) CheckZkui() error {
 		if err := z.fitsZkui(); err != nil {
 			return fmt.Errorf("%s: %w", z.Path, err)
 		}
-		if z.Counter > children {
+		if z.Counter > children && !d.NoCounters {
 			lost.Add(z.Path)
 		}
 		return nil
 	})
+	if err == nil && d.dependent.Count > 0 {
+		err = fmt.Errorf("%s is closed by an ancestor's ACL: %w", d.dependent.First, ErrNoACLs)
+	}
 	if lost.Count > 0 {
 		d.Warnings = append(d.Warnings, "the format of zkui has no sequence counters, so numbers can repeat after an import: "+lost.String())
 	}
@@ -73,7 +76,7 @@ func (z *Znode) fitsZkui() error {
 const maxBlankWarnings = 10
 
 func (d *Dump) parseZkui(r io.Reader, nextEntry func()) error {
-	d.Root = "/"
+	d.Root, d.zkui = "/", true
 	lines, blanks := bufio.NewScanner(r), 0
 	lines.Buffer(nil, math.MaxInt) // r has the limit
 	lines.Split(new(lineSplitter).split)

@@ -3,12 +3,13 @@
 package value
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
+
+	"paddock/internal/ops/znodes/subtree"
 )
 
 // maxDiffLines bounds the lines of a Diff.
@@ -35,7 +36,7 @@ type Line struct {
 }
 
 // Same reports whether two values are equal. Null is not the same as empty.
-func Same(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
+func Same(a, b []byte) bool { return subtree.SameData(a, b) }
 
 // Compare returns the diff of two values' texts. If only one is shown as hex, both are.
 func Compare(a, b *Value) Diff { return compare(a, b, false) }

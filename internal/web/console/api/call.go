@@ -17,6 +17,7 @@ import (
 
 	"paddock/internal/observe/audit"
 	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/znodes/subtree"
 	"paddock/zk"
 )
 
@@ -70,6 +71,11 @@ func (c *Call) End() {
 
 // Digests returns the session's logins as "user:password", as subtree.Rights needs them.
 func (c *Call) Digests() []string { return c.Ensemble.Login.As(c.Credentials...).Digests() }
+
+// Site returns what the subtree commands need of c's session.
+func (c *Call) Site(session *zk.Client) *subtree.Site {
+	return subtree.NewSite(session, c.Ensemble.Login.As(c.Credentials...), c.Ensemble.Words())
+}
 
 // Fits returns an error unless the servers take a request with so many bytes of paths, data and ACLs.
 // The session refuses a larger one itself, so this is for a preview, or before the first of many writes.
@@ -150,6 +156,9 @@ func (c *Call) Decode(v any) error {
 	if !utf8.Valid(body) { // the decoder would replace such bytes
 		return BadRequest("the body is not UTF-8")
 	}
+	if hasTooManyItems(body) {
+		return TooLarge("the body has more than %d items in its arrays", maxItems)
+	}
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(v); err != nil {
@@ -159,6 +168,35 @@ func (c *Call) Decode(v any) error {
 		return BadRequest("the body has more than one value")
 	}
 	return nil
+}
+
+// maxItems bounds the array elements of a body. Decoded, each can take fifty times the bytes of its text.
+const maxItems = 100_000
+
+// hasTooManyItems counts without keeping anything. It leaves syntax errors to the decoder.
+func hasTooManyItems(body []byte) bool {
+	if bytes.Count(body, []byte(",")) < maxItems {
+		return false
+	}
+	d, items := json.NewDecoder(bytes.NewReader(body)), 0
+	d.UseNumber()         // a number out of range must not end the count
+	var open []json.Token // the enclosing arrays and objects
+	for items <= maxItems && len(open) <= maxItems {
+		token, err := d.Token()
+		switch {
+		case err != nil:
+			return false
+		case token == json.Delim(']'), token == json.Delim('}'):
+			open = open[:len(open)-1]
+			continue
+		case len(open) > 0 && open[len(open)-1] == json.Delim('['):
+			items++
+		}
+		if _, opens := token.(json.Delim); opens {
+			open = append(open, token)
+		}
+	}
+	return true
 }
 
 // JSON answers with the status 200 and v.

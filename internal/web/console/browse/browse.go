@@ -40,7 +40,7 @@ func Routes() []api.Route {
 		{Pattern: "POST /api/v1/copy", Serve: withBody(copySubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport,
-			Params: []string{"target", "existing", "noAcl", "noCounters", "dryRun", "fingerprint"}},
+			Params: []string{"target", "existing", "noAcl", "noCounters", "dropHighCounters", "dryRun", "fingerprint"}},
 		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoChanges), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/history/undo-acl", Serve: withBody(undoACL), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/history/restore", Serve: withBody(restoreValue), Writes: true, Kind: api.Long},
@@ -102,8 +102,10 @@ func explain(err error) error {
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
 	case errors.As(err, new(*subtree.CounterError)):
-		return as(http.StatusConflict, "Refused", "To continue, turn off the option to keep sequence counters. "+
-			"Sequence numbers may then repeat, which can lose data.")
+		return as(http.StatusConflict, "Refused", "To continue, choose to drop the sequence counters that cannot "+
+			"be kept. Their numbers may then repeat, which can lose data.")
+	case errors.Is(err, subtree.ErrHiddenProtection):
+		return as(http.StatusConflict, "Refused", "Add credentials that have that permission.")
 	case errors.As(err, new(*subtree.AnonymousError)):
 		return as(http.StatusConflict, "Refused", "Add credentials to this session first. Any identity will do.")
 	}

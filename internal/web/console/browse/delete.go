@@ -52,7 +52,7 @@ func deleteSubtree(r request, b *deletion) error {
 	}
 	r.Subject = strings.Join(roots, ",")
 	p, size, ephemerals := newReport(), 0, 0
-	plan, err := subtree.NewDeletion(r.Context(), r.client, roots, func(n *subtree.Node) {
+	plan, err := subtree.NewDeletion(r.Context(), r.Site(r.client), roots, func(n *subtree.Node) {
 		p.add(subtree.Change{Action: subtree.Delete, Path: n.Path, Seen: subtree.Versions{Czxid: n.Stat.Czxid, ACL: n.Stat.Aversion}})
 		if size += int(n.Stat.DataLength); n.Stat.EphemeralOwner != 0 {
 			ephemerals++

@@ -127,3 +127,25 @@ func TestPreviewIsOfTheseZnodes(t *testing.T) {
 		s.Do("POST", "/api/v1/delete", body).Want(http.StatusOK)
 	})
 }
+
+func TestHighCountersNeedAChoice(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		file := []byte(`{"format":1,"root":"/a","znodes":[{"path":"/a","counter":7},{"path":"/a/b","counter":2000000}]}`)
+		s.Do("POST", "/api/v1/import", file).Want(http.StatusConflict, "cannot be kept")
+		s.want("/a", missing)
+		s.Do("POST", "/api/v1/import?dropHighCounters=true", file).Want(http.StatusOK, "will repeat")
+		s.Get("/api/v1/export?path=/a").Want(http.StatusOK, `"counter":7`)
+	})
+}
+
+func TestPreviewChecksPermissions(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/a", "", "/a/b", "", "/a/b/c", "")
+		s.Must(s.ZK.SetACL(t.Context(), "/a/b", append(zk.ReadACL[:1:1], zk.CreatorAllACL...), 0))
+		s.Do("POST", "/api/v1/delete", object{"path": "/a", "dryRun": true}).
+			Want(http.StatusForbidden, "the ACL of ", "/a/b (")
+		s.ann.Do("POST", "/api/v1/delete", object{"path": "/a"}).Want(http.StatusOK)
+	})
+}

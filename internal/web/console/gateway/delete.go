@@ -5,6 +5,7 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -69,11 +70,14 @@ func removeSubtree(r request) error {
 	r.Subject = r.path
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(r.Context())) // at the first refusal, but not if the caller leaves
 	defer stop(nil)
-	deleted, err := subtree.DeleteAll(ctx, r.client, r.path, deleteBatch, progress.None, stop)
+	deleted, err := subtree.DeleteAll(ctx, r.Site(r.client), r.path, deleteBatch, progress.None, stop)
 	if err == nil {
 		return nil
 	}
 	e := api.ErrorOf(cmp.Or(context.Cause(ctx), err))
+	if refusal, ok := errors.AsType[*subtree.ForbiddenError](err); ok { // Apache's message names only the path
+		e.Hint = fmt.Sprintf("Nothing was deleted: %s.", strings.Join(refusal.Reasons, "; "))
+	}
 	if deleted > 0 {
 		e.Hint = fmt.Sprintf("%d other znodes were deleted.", deleted)
 	}

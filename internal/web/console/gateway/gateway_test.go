@@ -3,6 +3,7 @@
 package gateway_test
 
 import (
+	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"slices"
@@ -332,11 +333,24 @@ func TestRecursiveDelete(t *testing.T) {
 		if _, err := direct.SetACL(t.Context(), "/app/a", append(slices.Clone(zk.CreatorAllACL), zk.ReadACL...), -1); err != nil {
 			t.Fatal(err)
 		}
-		c.Do("DELETE", "/znodes/v1/app?recursive=true", nil).Want(403, "1000 other znodes were deleted")
+		c.Do("DELETE", "/znodes/v1/app?recursive=true", nil).Want(403, "Nothing was deleted: the ACL of /app/a (")
+		c.Get("/znodes/v1/app/z").Want(200, `"numChildren":1500`)
 		c.As(ann).Do("DELETE", "/znodes/v1/app?recursive=true", nil).Want(204)
 		c.As(ann).Do("DELETE", "/znodes/v1/app?recursive=true", nil).Want(404)
 		fill(t, direct, "/closed", 2000)
 		c.As(ann).Do("DELETE", "/znodes/v1/closed?recursive=true", nil).Want(413, "2001 znodes")
+	})
+}
+
+func TestMultiCountsBeforeItDecodes(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		c, _, _ := start(t)
+		items := "[" + strings.Repeat("{},", 150_000) + "{}]"
+		for _, body := range []string{`{"ops":` + items + `}`, `{"ops":[{"version":1e999,"acl":` + items + `}]}`} {
+			c.Do("POST", "/multi/v1", json.RawMessage(body)).Want(413, "more than 100000 items")
+		}
+		commas := map[string]string{"op": "create", "path": "/commas", "data": strings.Repeat(",", 150_000)}
+		c.Do("POST", "/multi/v1", map[string]any{"ops": []any{commas}}).Want(200)
 	})
 }
 

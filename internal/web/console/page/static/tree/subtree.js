@@ -22,18 +22,22 @@ function show(path) {
   go(addressOf('tree', path));
 }
 
-function countersBox() {
-  return checkbox('Keep sequence counters; repeated numbers can lose data', { checked: true });
+function countersField() {
+  const choice = select({ all: 'Keep all, or stop before the first write', some: 'Drop those that cannot be kept', none: 'Drop all' }, 'all');
+  return {
+    element: field('Sequence counters', choice, 'A dropped counter repeats its numbers, which can lose data.'),
+    read: () => ({ noCounters: choice.value === 'none', dropHighCounters: choice.value === 'some' }),
+  };
 }
 
 /** Returns the fields that copy and import share. */
 function targetRules() {
   const existing = select({ refuse: 'Stop before the first write', keep: 'Keep it', overwrite: 'Overwrite it' }, 'refuse');
   const withACL = checkbox('Include ACLs; otherwise new znodes get an open ACL', { checked: true });
-  const counters = countersBox();
+  const counters = countersField();
   return {
     fields: [field('If a znode exists and differs', existing), withACL.element, counters.element],
-    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked, noCounters: !counters.input.checked }),
+    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked, ...counters.read() }),
   };
 }
 
@@ -75,10 +79,10 @@ export function copy(path) {
 /** @param {string} path */
 export function move(path) {
   const target = textInput({ value: path, required: true });
-  const counters = countersBox();
+  const counters = countersField();
   const run = (/** @type {AbortSignal} */ open) => planStep({
     label: 'Move',
-    send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, noCounters: !counters.input.checked, ...mode }, signal }),
+    send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, ...counters.read(), ...mode }, signal }),
     done: () => show(target.value),
   }, open);
   openDialog(`Move ${path}`, {

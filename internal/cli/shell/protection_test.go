@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package shell
+
+import (
+	"strings"
+	"testing"
+
+	"paddock/internal/test/servertest"
+	"paddock/zktest"
+)
+
+const asShop = "-auth digest:shop:pw "
+
+// try runs a command line, and checks its status and that its output has the texts.
+func try(t *testing.T, addr, stdin, command string, status int, texts ...string) (stdout string) {
+	t.Helper()
+	stdout, stderr, got := lines(t, stdin, split("-server "+strings.ReplaceAll(addr+" "+command, "ADDR", addr))...)
+	if got != status {
+		t.Errorf("%s: status %d, want %d: %s%s", command, got, status, stdout, stderr)
+	}
+	for _, text := range texts {
+		if !strings.Contains(stdout+stderr, text) {
+			t.Errorf("%s: %q is not in: %s%s", command, text, stdout, stderr)
+		}
+	}
+	return stdout
+}
+
+// isolatedShop starts a server on which only acl.subtrees closes /shop/db.
+func isolatedShop(t *testing.T, listed, words string) string {
+	settings := map[string]string{"acl.subtrees": listed, "4lw.commands.whitelist": words}
+	addr := zktest.Start(t, zktest.WithSettings(settings)).Addr()
+	try(t, addr, `create /shop '' auth::cdrwa
+		create -p /shop/db/password secret
+		create /shop/db/readable secret world:anyone:ra
+		create /archive`, asShop+"-stop-on-error", exitOK)
+	return addr
+}
+
+func TestCopiesStayClosed(t *testing.T) {
+	for name, tt := range map[string]struct{ export, command, copy string }{
+		"cp":                  {"", "cp /shop/db /archive/db", "/archive/db"},
+		"mv":                  {"", "mv /shop/db /archive/a/db", "/archive/a/db"},
+		"the listed znode":    {"", "cp /shop /archive/shop", "/archive/shop/db"},
+		"import":              {"export /shop/db", "import - /archive/db", "/archive/db"},
+		"the whole tree":      {"export /", "import - /archive/all", "/archive/all/shop/db"},
+		"the chroot":          {"-server ADDR/shop export /", "import - /archive/shop", "/archive/shop/db"},
+		"above the chroot":    {"-server ADDR/shop/db export /", "import - /archive/db", "/archive/db"},
+		"into another chroot": {"export /shop/db", "-server ADDR/archive import - /db", "/archive/db"},
+	} {
+		for _, words := range []string{"conf", "srvr"} {
+			t.Run(name+" with "+words, func(t *testing.T) {
+				servertest.Bubble(t, func(t *testing.T) {
+					addr, file := isolatedShop(t, "/shop", words), ""
+					if tt.export != "" {
+						file = try(t, addr, "", asShop+tt.export, exitOK)
+					}
+					try(t, addr, file, asShop+tt.command, exitOK, "get the ACL of /")
+					if tt.export != "" { // a second deployment must neither open the copy nor see drift
+						try(t, addr, file, asShop+tt.command+" -f", exitOK, "0 ACLs set")
+						try(t, addr, file, asShop+strings.Replace(tt.command, "import", "diff", 1), exitOK)
+					}
+					for _, name := range []string{"/password", "/readable"} {
+						try(t, addr, "", "get "+tt.copy+name, exitFailed, "Insufficient permission")
+						try(t, addr, "", asShop+"get "+tt.copy+name, exitOK, "secret")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestCopiesKeepACLsThatPublishNothing(t *testing.T) {
+	const open = "'world,'anyone\n: cdrwa\n"
+	for name, tt := range map[string]struct{ listed, words, command, copy string }{
+		"inside the subtree": {"/shop", "conf", "cp /shop/db /shop/old", "/shop/old"},
+		"a hidden list":      {"/shop", "srvr", "cp /shop/db /shop/old", "/shop/old"},
+		"a listed target":    {"/*", "conf", "cp /shop /shop-old", "/shop-old/db"},
+		"a shared source":    {"/shop,/shop/db", "conf", "cp /shop /archive/shop", "/archive/shop/db"},
+		"an unlisted source": {"/other", "conf", "cp /shop/db /archive/db", "/archive/db"},
+		"on purpose":         {"/shop", "conf", "cp --no-acl /shop/db /archive/db", "/archive/db"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				addr := isolatedShop(t, tt.listed, tt.words)
+				try(t, addr, "", asShop+tt.command, exitOK)
+				try(t, addr, "", asShop+"getAcl "+tt.copy+"/password", exitOK, open)
+			})
+		})
+	}
+}
+
+func TestCopyRefusesAHiddenProtection(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "/shop", "conf")
+		try(t, addr, "", asShop+"export --zkui /shop/db/password", exitFailed, "closed by an ancestor's ACL")
+		try(t, addr, "", asShop+"setAcl /shop auth::cdrw", exitOK)
+		file := try(t, addr, "", asShop+"export /shop/db", exitOK)
+		for _, command := range []string{"cp /shop/db /archive/db", "import - /archive/db"} {
+			_, stderr, status := lines(t, file, split("-server "+addr+" "+asShop+command)...)
+			advises := strings.Contains(stderr, "admin permission") && !strings.Contains(stderr, "--no-acl")
+			if status != exitFailed || !advises {
+				t.Errorf("%s: status %d, %q", command, status, stderr)
+			}
+		}
+		try(t, addr, "", "ls /archive", exitOK, "[]")
+		try(t, addr, file, asShop+"import - /shop/old", exitOK, "3 created")
+	})
+}
+
+func TestNewTopLevelZnodeGetsTheSourcesProtection(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "/*", "conf")
+		try(t, addr, "", asShop+"setAcl / auth::cdrwa,world:anyone:r", exitOK)
+		try(t, addr, "", asShop+"cp /shop/db /old/db", exitOK, "new top-level znodes get the ACL of /shop")
+		try(t, addr, "", "get /old/db/password", exitFailed, "Insufficient permission")
+	})
+}
+
+func TestPermissionsAreCheckedFirst(t *testing.T) {
+	const setup = `create -p /a/open/x
+		create /a/closed
+		create /a/closed/x
+		create /a/z
+		setAcl /a/closed world:anyone:r`
+	file := func(entries string) string {
+		return `{"format":1,"root":"/a","znodes":[{"path":"/a/new"},` + entries + `]}`
+	}
+	for name, tt := range map[string]struct{ command, file, want string }{
+		"deleteall": {"deleteall -b 1 /a", "", "delete children"},
+		"its root":  {"deleteall /a/closed/x", "", "delete children"},
+		"mv":        {"mv /a /b", "", "delete children"},
+		"create":    {"import -", file(`{"path":"/a/closed/new/deeper"}`), "create children"},
+		"set":       {"import -f -", file(`{"path":"/a/closed","data":"x"}`), "set data"},
+		"setAcl": {"import -f -", file(`{"path":"/a/closed","acl":[{"scheme":"ip","id":"::1","perms":"r"}]}`),
+			"set ACLs"},
+		"zkui":  {"import -", "-/a/closed/x", "delete children"},
+		"prune": {"import --prune -", file(`{"path":"/a/closed"}`), "delete children"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				addr := zktest.Start(t).Addr()
+				try(t, addr, setup, "-stop-on-error", exitOK)
+				before := succeed(t, addr, "export", "/")
+				for _, command := range []string{tt.command + " -n", tt.command} {
+					try(t, addr, tt.file, asShop+command, exitFailed,
+						"the ACL of /a/closed (world:anyone:r) does not let this session "+tt.want)
+				}
+				diff(t, succeed(t, addr, "export", "/"), before)
+
+				// The same prediction is wrong for this server.
+				addr = zktest.Start(t, zktest.WithSetting("skipACL", "yes")).Addr()
+				try(t, addr, setup, "-stop-on-error", exitOK)
+				try(t, addr, tt.file, asShop+tt.command+" -n", exitOK)
+				diff(t, succeed(t, addr, "export", "/"), before)
+				try(t, addr, tt.file, asShop+tt.command, exitOK)
+			})
+		})
+	}
+}
+
+func TestPermissionsOfAListedAncestor(t *testing.T) {
+	for _, words := range []string{"conf", "srvr"} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := isolatedShop(t, "/shop", words)
+			try(t, addr, "", asShop+"setAcl /shop auth::crwa", exitOK)
+			try(t, addr, "", asShop+"mv /shop/db/password /shop/db/new", exitFailed,
+				"the ACL of /shop (digest:shop:x:crwa)")
+			try(t, addr, "create -p /archive/a/b/c\nsetAcl /archive world:anyone:r\ndeleteall /archive/a/b", "", exitOK)
+		})
+	}
+}
+
+func TestOtherReasonsToStopAreSeenFirst(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t).Addr()
+		succeed(t, addr, "create", "/a")
+		try(t, addr, "", "deleteall -b 1 /", exitFailed, "Arguments are not valid : /")
+		try(t, addr, "/a"+strings.Repeat("/d", 50_000)+"=k=v", "import -", exitFailed, "lacks more than 1000 ancestors")
+		try(t, addr, "create -e /a/e\nimport -n "+privateFile(t, "/a/e=k=v"), "", exitFailed, "Ephemerals cannot have")
+		try(t, addr, "", "ls /a", exitOK, "[]")
+	})
+}
+
+func TestHiddenACLIsNoDifference(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t).Addr()
+		try(t, addr, "", asShop+"create /a x auth::cdrwa,world:anyone:r", exitOK)
+		file := try(t, addr, "", asShop+"export /a", exitOK)
+		try(t, addr, file, "diff -", exitTrouble, "admin permission")
+		try(t, addr, file, "diff --no-acl -", exitOK)
+	})
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package subtree
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paddock/zk"
+)
+
+// A step is what a Copy stores of a Write. Its Seen is of the target, and its Counter is how far that is behind.
+type step struct {
+	Znode
+	Create, NewData, NewACL bool
+	HasACL                  []zk.ACL // of an existing znode whose counter is behind
+	Children                int32    // of a znode that is to be deleted
+}
+
+// addSteps adds the steps for the next slot.
+func (p *Copy) addSteps(ctx context.Context, s *slot) error {
+	if s.found != nil {
+		s.withheld = withheld(s.found.ACL)
+		p.permits.enter(s.path, s.found.ACL)
+	}
+	if s.doomed && s.found != nil {
+		p.permits.need(ctx, zk.PermDelete, s.path)
+		doomed := step{Znode: Znode{Path: s.path, Seen: s.found.Versions()}, Children: s.found.Stat.NumChildren}
+		if err := p.deletes.Add(doomed); err != nil {
+			return err
+		}
+	}
+	if s.want == nil {
+		return nil
+	}
+	return p.place(ctx, s)
+}
+
+// place adds the steps that make s and its ancestors exist as they are wanted.
+func (p *Copy) place(ctx context.Context, s *slot) error {
+	if s == nil || s.placed {
+		return nil
+	}
+	s.placed = true
+	if err := p.place(ctx, s.parent); err != nil {
+		return err
+	}
+	want := cmp.Or(s.want, &Znode{})
+	st := step{Znode: Znode{Path: s.path, Data: want.Data, ACL: s.acl, Counter: want.Counter}}
+	var err error
+	switch {
+	case s.isNew():
+		st.Create = true
+		err = p.create(ctx, s)
+	case s.want == nil:
+		return nil
+	default:
+		err = p.update(ctx, s, &st)
+	}
+	if err != nil {
+		return err
+	}
+	setsACL := st.Create || st.NewACL
+	if setsACL && s.reason != asSource && slices.ContainsFunc(st.ACL, masked) {
+		return fmt.Errorf("%s: %w", s.path, ErrHiddenProtection)
+	}
+	if setsACL || s.reason == keptClosed {
+		p.noteACL(s)
+	}
+	if setsACL {
+		s.withheld = withheld(st.ACL)
+	} else if !st.NewData && st.Counter == 0 {
+		return nil
+	}
+	s.step, p.children = len(p.children), append(p.children, 0)
+	return p.writes.Add(st)
+}
+
+// create prepares the parent of a new znode.
+func (p *Copy) create(ctx context.Context, s *slot) error {
+	parent := s.parent
+	if parent == nil {
+		return nil
+	}
+	if parent.step >= 0 {
+		p.children[parent.step]++
+	}
+	if parent.isNew() {
+		return nil
+	}
+	if parent.found.Stat.EphemeralOwner != 0 {
+		return &zk.Error{Op: "create", Path: s.path, Code: zk.ErrNoChildrenForEphemeral}
+	}
+	p.permits.need(ctx, zk.PermCreate, s.path)
+	return nil
+}
+
+// update completes the step for an existing znode. A counter is no conflict, and rises under every
+// policy: the new children may have the numbers that it would give out.
+func (p *Copy) update(ctx context.Context, s *slot, st *step) error {
+	newACL, ephemeral := !sameACL(s.nextACL(), s.found.ACL), s.found.Stat.EphemeralOwner != 0
+	switch {
+	case ephemeral && p.opt.Policy != Keep:
+		return fmt.Errorf("the target %s is ephemeral: the copied data would be deleted when its owner's session ends",
+			s.path)
+	case !s.differs && !newACL || p.opt.Policy == Keep:
+		p.Unchanged++
+	case p.opt.Policy == Refuse:
+		return fmt.Errorf("%s: %w", s.path, ErrDiffers)
+	default:
+		st.NewData, st.NewACL = s.differs, newACL
+	}
+	if st.NewData {
+		p.permits.need(ctx, zk.PermWrite, s.path)
+	}
+	if st.NewACL {
+		p.permits.need(ctx, zk.PermAdmin, s.path)
+	}
+	st.Seen, st.Counter = s.found.Versions(), max(0, st.Counter-Counter(s.found.Stat))
+	if ephemeral {
+		st.Counter = 0
+	} else if st.Counter > 0 {
+		st.HasACL = s.found.ACL
+	}
+	return nil
+}
+
+// checkDeletes fails if a znode would still have children at its deletion.
+func (p *Copy) checkDeletes() error {
+	gone := map[string]int32{} // the deleted children of a path
+	return p.deletes.Backward(func(s *step) error {
+		if s.Children > gone[s.Path] {
+			return &zk.Error{Op: "delete", Path: s.Path, Code: zk.ErrNotEmpty}
+		}
+		delete(gone, s.Path)
+		gone[parentOf(s.Path)]++
+		return nil
+	})
+}
