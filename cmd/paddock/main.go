@@ -112,7 +112,8 @@ func root() *cobra.Command {
 	group("Work with running servers", cliCommand(), consoleCommand(), readinessCommand(), topCommand(),
 		doctorCommand(), handOverCommand(), adminCommand(), wordCommand())
 	group("Back up and restore", backupCommand(), restoreCommand(), undoCommand())
-	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), logCommand(), snapshotCommand(), toolkitCommand())
+	group("Read a server's files", historyCommand(), diffCommand(), getCommand(), exportCommand(),
+		logCommand(), snapshotCommand(), toolkitCommand())
 	cmd.AddCommand(versionCommand())
 	return cmd
 }

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"paddock/internal/cli/output"
+	"paddock/internal/cli/terminal"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/security/acl"
+	"paddock/proto"
+)
+
+type exportFlags struct {
+	pastFlags
+	noACL, noCounters bool
+}
+
+func exportCommand() *cobra.Command {
+	var opt exportFlags
+	cmd := pastCommand(&opt.pastFlags, opt.export, "the znode did not exist", &cobra.Command{
+		Use:     "export [--at POINT] PATH",
+		Short:   "print a subtree as of a point in time, in the format of the shell's export",
+		Example: "  paddock export --at 1h /config | paddock cli import - /config-old",
+		Args:    pastArgs(&opt.pastFlags, 1),
+	})
+	f := cmd.Flags()
+	f.Var(&opt.Until, "at", "read as of this point in time (default now)")
+	f.BoolVar(&opt.noACL, "no-acl", false, "omit ACLs, so that an import creates open znodes")
+	f.BoolVar(&opt.noCounters, "no-counters", false, "omit sequence counters")
+	f.Lookup("json").Hidden = true // the output is always JSON
+	return cmd
+}
+
+func (opt *exportFlags) export(ctx context.Context, files *past.Files, out *output.Records) error {
+	state, err := files.Tree(ctx, opt.Until)
+	if err != nil {
+		return err
+	}
+	defer state.Close()
+	if state.Znode(opt.Path) == nil {
+		return fmt.Errorf("%s: %w at %s", opt.Path, errNoNode, state.Point)
+	}
+	var expiring subtree.Some
+	source := subtree.Tree{
+		Listing: subtree.Listing{Hidden: true},
+		ACL:     func(path string) []proto.ACL { return state.Znode(path).ACL },
+		Walk: func(root string, visit func(*subtree.Node) error) error {
+			return state.Walk(ctx, root, past.ByName, func(z *past.Znode) error {
+				if z.Stored.EphemeralOwner != 0 && z.Stat.EphemeralOwner == 0 {
+					expiring.Add(z.Path)
+				}
+				return visit(&subtree.Node{Path: z.Path, Stat: z.Stat, Data: z.Data, ACL: z.ACL})
+			})
+		},
+	}
+	// A zoo.cfg without a list proves nothing, because paddock admin set may have added one.
+	if files.Config != nil && len(files.Config.ACLSubtrees) > 0 {
+		source.Listing = subtree.Listing{Subtrees: acl.NewSubtrees(files.Config.ACLSubtrees)}
+	}
+	d, err := subtree.LoadTree(source, opt.Path, !opt.noACL)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	if d.Len() == 0 {
+		return fmt.Errorf("%s is ephemeral and cannot be exported", opt.Path)
+	}
+	if d.Ephemerals.Count > 0 {
+		files.Warnf("ephemeral znodes are left out: %s", d.Ephemerals)
+	}
+	if expiring.Count > 0 {
+		files.Warnf("an import makes container and TTL znodes persistent: %s", expiring)
+	}
+	d.NoCounters = opt.noCounters
+	if terminal.Is(os.Stdout) {
+		return d.WriteJSON(escapedJSON{out})
+	}
+	return d.WriteJSON(out)
+}
+
+// escapedJSON keeps the characters of a value from controlling a terminal.
+type escapedJSON struct{ out *output.Records }
+
+func (w escapedJSON) Write(text []byte) (int, error) {
+	_, err := w.out.Write([]byte(terminal.EscapeJSON(string(text))))
+	return len(text), err
+}
