@@ -22,6 +22,9 @@ type tracker struct {
 	root  string     // in the files
 	acls  *past.ACLs // nil until a change needs them, and after a gap
 	retry proto.Zxid // the files have no ACLs for a change up to this one
+
+	outer       []string   // see Reader.outer
+	lastRefused proto.Zxid // the last change at whose time one of those refused the session
 }
 
 // note takes a change in the subtree, and judges it. The error is past.ErrNotCovered if no snapshot has
@@ -32,7 +35,20 @@ func (t *tracker) note(ctx context.Context, c past.Change) (sight, error) {
 			return hidden, err
 		}
 	}
-	return t.couldRead(t.root, applyChange(t.acls, c.Change)), nil
+	all := applyChange(t.acls, c.Change)
+	if t.outerRefused(t.outer, all) {
+		t.lastRefused = c.Zxid
+	}
+	return t.couldRead(t.root, all), nil
+}
+
+// dropUnshared removes the entries from before the subtree was shared. found is in ascending order.
+func (t *tracker) dropUnshared(ctx context.Context, found []Entry) ([]Entry, error) {
+	if len(found) == 0 || t.lastRefused == 0 {
+		return found, nil
+	}
+	shared, err := t.sharedAt(ctx, t.root, found[0].Zxid)
+	return slices.DeleteFunc(found, func(e Entry) bool { return e.Zxid < shared && e.Zxid <= t.lastRefused }), err
 }
 
 // load reads the ACLs before the transaction z.

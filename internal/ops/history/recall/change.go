@@ -33,8 +33,15 @@ func (r *Reader) ACLChange(ctx context.Context, path string, z proto.Zxid) (befo
 
 func (r *Reader) change(ctx context.Context, path string, z proto.Zxid) (before, after *past.Znode, err error) {
 	at, last := r.abs(path), lastACLs{}
-	before, _, err = r.stored(ctx, at, past.AtZxid(z).Before())
+	before, previous, err := r.stored(ctx, at, past.AtZxid(z).Before())
 	if err != nil {
+		return nil, nil, err
+	}
+	firstShown := z
+	if before != nil {
+		firstShown = previous.Zxid
+	}
+	if err := r.checkStoredShared(ctx, at, firstShown); err != nil {
 		return nil, nil, err
 	}
 	listed, err := r.storedListed(ctx, at, past.AtZxid(z).Before())
@@ -79,6 +86,9 @@ func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte,
 	at, last := r.abs(path), lastACLs{}
 	z, p, err := r.stored(ctx, at, m)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.checkStoredShared(ctx, at, p.Zxid); err != nil {
 		return nil, err
 	}
 	listed, err := r.storedListed(ctx, at, past.AtZxid(p.Zxid))

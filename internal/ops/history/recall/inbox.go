@@ -48,8 +48,9 @@ type Batch struct {
 	UpTo proto.Zxid // no change up to this transaction is missing
 	Cut  bool       // later changes were left out for lack of room
 
-	records []*record
-	last    lastACLs // nil unless it is a replay
+	records  []*record
+	last     lastACLs   // nil unless it is a replay
+	sharedAt proto.Zxid // the last transaction of a replay that has set the ACL of Scope.top
 }
 
 // An inbox collects a Batch.

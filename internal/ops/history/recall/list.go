@@ -51,13 +51,15 @@ func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits L
 // list is List for the logs from since on.
 func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filter Filter, limits Limits) (*Page, error) {
 	t, last, page := &tracker{Reader: r, root: r.abs(q.Path)}, lastACLs{}, &Page{}
+	t.outer = r.outer(t.root)
+	above := append([]string{r.top(t.root)}, t.outer...) // the highest is last
 	var found []Entry
 	_, end := q.Zxids()
 	// The ACLs need all changes, whatever their session and time.
-	all := past.Query{Path: r.top(t.root), Since: since, Until: past.AtZxid(end), Contiguous: true}
+	all := past.Query{Path: above[len(above)-1], Since: since, Until: past.AtZxid(end), Contiguous: true}
 	err := r.files.History(ctx, all, r.Clients, func(c past.Change, by past.Author) error {
 		inRoot := tree.Contains(t.root, c.Path)
-		if !inRoot && c.Path != all.Path {
+		if !inRoot && !slices.Contains(above, c.Path) {
 			return nil
 		}
 		last.note(c)
@@ -98,6 +100,10 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 		return nil
 	})
 	if err != nil && !errors.Is(err, past.ErrIncomplete) {
+		return nil, err
+	}
+	found, err = t.dropUnshared(ctx, found)
+	if err != nil {
 		return nil, err
 	}
 	slices.Reverse(found)

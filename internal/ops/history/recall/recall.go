@@ -6,7 +6,7 @@
 // lets the session read it, and the server lets the session read it now. For a znode that is gone,
 // its last ACL stands for the one now. A list also needs this of every znode from its root down,
 // because a name belongs to its parent. If an old ACL is unknown or in doubt, the znode is not shown.
-// With acl.subtrees, the same holds for the listed znode above it.
+// With acl.subtrees, the same holds for the listed znode above it. For nested lists, see shared.go.
 //
 // A Reader answers questions about the past. For streams, a Follower and a Replayer read the logs once
 // for all sessions, and a Scope applies the rule for each session. Lists and streams judge a change by its guards.

@@ -56,6 +56,9 @@ func (f *Follower) Recent(scope *Scope, since proto.Zxid) (b Batch, ok bool) {
 		} else if r.path != scope.top {
 			continue
 		}
+		if r.path == scope.top && setsACL(r.op) {
+			in.sharedAt = r.zxid
+		}
 		c := change.Change{Op: r.op, Path: r.path, ACL: r.acl}
 		in.last.note(past.Change{Point: past.Point{Zxid: r.zxid}, Change: c}) // also after a cut
 	}

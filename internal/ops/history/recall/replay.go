@@ -70,7 +70,7 @@ func (r *Replayer) run() {
 		if len(requests) == 0 {
 			return
 		}
-		p := &pass{ctx: r.ctx, later: requests, inboxes: inboxes{}, tops: map[string]bool{}, last: lastACLs{}}
+		p := &pass{ctx: r.ctx, later: requests, inboxes: inboxes{}, tops: map[string]proto.Zxid{}, last: lastACLs{}}
 		again = p.answer(requests, p.read(r.open))
 	}
 }
@@ -95,8 +95,8 @@ type pass struct {
 	later   []*request // those whose start is still ahead
 	begun   map[*inbox]*request
 	inboxes inboxes
-	tops    map[string]bool // the Scope.top of each inbox
-	acls    *past.ACLs      // nil until a request has a change, since most znodes have none
+	tops    map[string]proto.Zxid // the Scope.top of each inbox, with its Batch.sharedAt
+	acls    *past.ACLs            // nil until a request has a change, since most znodes have none
 	last    lastACLs
 	size    int
 	full    proto.Zxid // the transaction that has filled the pass, or 0
@@ -126,7 +126,11 @@ func (p *pass) take(changes []past.Change) error {
 	}
 	for _, c := range changes {
 		to := p.inboxes.matching(c.Path)
-		if len(to) > 0 || p.tops[c.Path] {
+		_, isTop := p.tops[c.Path]
+		if isTop && setsACL(c.Op) {
+			p.tops[c.Path] = c.Zxid
+		}
+		if len(to) > 0 || isTop {
 			p.last.note(c) // also for the inboxes that are full
 		}
 		if p.acls != nil && p.full == 0 {
@@ -160,7 +164,9 @@ func (p *pass) begin(q *request, before proto.Zxid) {
 	}
 	p.begun[&q.inbox] = q
 	p.inboxes.add(&q.inbox)
-	p.tops[q.top] = true
+	if _, known := p.tops[q.top]; !known {
+		p.tops[q.top] = 0
+	}
 }
 
 // loadACLs reads the ACLs before the changes if a request wants one of those. A failure ends only
@@ -198,7 +204,7 @@ func (p *pass) answer(requests []*request, err error) (again []*request) {
 		if !q.Cut {
 			q.UpTo, q.Cut = max(q.since, cmp.Or(p.full, p.until)), p.full != 0
 		}
-		q.last, q.err = p.last, cmp.Or(q.err, err)
+		q.last, q.sharedAt, q.err = p.last, p.tops[q.top], cmp.Or(q.err, err)
 		close(q.done)
 	}
 	return again

@@ -80,6 +80,10 @@ func (r *Reader) check(ctx context.Context, last lastACLs, z proto.Zxid, at stri
 // read returns a znode that the session may read.
 func (r *Reader) read(ctx context.Context, s *scene, path string) (*past.Znode, error) {
 	at := r.abs(path)
+	err := r.checkShared(ctx, at, s.Zxid, func(path string) (*past.Znode, error) { return s.Znode(path), nil })
+	if err != nil {
+		return nil, err
+	}
 	z := s.Znode(at)
 	var listed *past.Znode
 	if above := r.Subtrees.ListedAncestor(at); above != "" {

@@ -31,9 +31,10 @@ type Step struct {
 // A Scope shows one session the changes of a znode or a subtree: those that a list would show, and the
 // setACL that lets the session read a znode. It is safe for concurrent use.
 type Scope struct {
-	session   *Reader // without files
-	root      string  // in the files
-	top       string  // see Reader.top
+	session   *Reader  // without files
+	root      string   // in the files
+	top       string   // see Reader.top
+	outer     []string // see Reader.outer
 	recursive bool
 }
 
@@ -41,7 +42,7 @@ type Scope struct {
 func NewScope(c *zk.Client, rights subtree.Rights, listed *acl.Subtrees, path string, recursive bool) *Scope {
 	session := &Reader{Subtrees: listed, client: c, rights: rights}
 	root := session.abs(path)
-	return &Scope{session, root, session.top(root), recursive}
+	return &Scope{session, root, session.top(root), session.outer(root), recursive}
 }
 
 // WithSubtrees returns the same scope for another value of acl.subtrees.
@@ -55,7 +56,8 @@ func (sc *Scope) Steps(ctx context.Context, b Batch, each func([]Step) error) er
 	index, size := 0, 0
 	for i, r := range b.records {
 		index++
-		if sc.session.couldRead(sc.root, r.guards) != hidden {
+		unshared := r.zxid < b.sharedAt && sc.session.outerRefused(sc.outer, r.guards)
+		if !unshared && sc.session.couldRead(sc.root, r.guards) != hidden {
 			group = append(group, Step{Zxid: r.zxid, Op: r.op, Path: r.path, Data: r.data, Index: index})
 			size += len(r.data)
 		}

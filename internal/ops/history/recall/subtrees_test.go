@@ -56,11 +56,49 @@ func TestPastBelowAListedZnode(t *testing.T) {
 				if tc.deleted {
 					must(t, ann.Delete(ctx, "/shop", zk.AnyVersion))
 				}
-				story := pastStory{server.DataDir(), since, written, ann.LastZxid()}
+				story := pastStory{server.DataDir(), since, written, ann.LastZxid(), "/shop", []string{"/*"}}
 
 				for way, shown := range story.waysToSee(t, server.Connect(), subtree.Rights{}) {
 					if shown != tc.shown {
 						t.Errorf("%s shows a stranger the past: %t", way, shown)
+					}
+				}
+				ways := story.waysToSee(t, ann, subtree.KnownRights([]string{"ann:secret"}))
+				if slices.Contains(slices.Collect(maps.Values(ways)), false) {
+					t.Errorf("the application sees its past only in %v", ways)
+				}
+			})
+		})
+	}
+}
+
+func TestPastOfASharedSubtree(t *testing.T) {
+	for sharing, shown := range map[string]bool{"first": true, "by setACL": false, "by recreation": false} {
+		t.Run(sharing, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				const top = "/shop/public"
+				subtrees := []string{"/*", top}
+				server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSetting("acl.subtrees", "/*,"+top))
+				ann, ctx := server.Connect(), t.Context()
+				must(t, ann.AddAuth(ctx, "digest", []byte("ann:secret")))
+				_, err := ann.Create(ctx, "/shop", nil, zk.CreatorAllACL, 0)
+				must(t, err)
+				since := create(t, ann, top, "")
+				written := create(t, ann, top+"/a", "secret")
+				must(t, ann.Delete(ctx, top+"/a", zk.AnyVersion))
+				switch sharing {
+				case "by setACL":
+					_, err = ann.SetACL(ctx, top, slices.Concat(zk.CreatorAllACL, zk.ReadACL), zk.AnyVersion)
+					must(t, err)
+				case "by recreation":
+					must(t, ann.Delete(ctx, top, zk.AnyVersion))
+					create(t, ann, top, "")
+				}
+				story := pastStory{server.DataDir(), since, written, ann.LastZxid(), top, subtrees}
+
+				for way, seen := range story.waysToSee(t, server.Connect(), subtree.Rights{}) {
+					if seen != shown {
+						t.Errorf("%s shows a stranger the past: %t", way, seen)
 					}
 				}
 				ways := story.waysToSee(t, ann, subtree.KnownRights([]string{"ann:secret"}))
@@ -96,31 +134,33 @@ func TestUndoOfAParentBelowAListedZnode(t *testing.T) {
 	})
 }
 
-// A pastStory is the files in which /shop/a was written and deleted.
+// A pastStory is the files in which the child a of the listed znode top was written and deleted.
 type pastStory struct {
 	dir                 string
 	since, written, end proto.Zxid
+	top                 string
+	subtrees            []string
 }
 
-// waysToSee reports for each way whether it tells the session anything about the znodes below /shop.
+// waysToSee reports for each way whether it tells the session anything about the znodes below s.top.
 func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) map[string]bool {
-	ctx, listed, then := t.Context(), acl.NewSubtrees([]string{"/*"}), past.AtZxid(s.written)
+	ctx, listed, then := t.Context(), acl.NewSubtrees(s.subtrees), past.AtZxid(s.written)
 	open := func(context.Context) (*past.Files, error) { return past.Locate(s.dir) }
 	files, err := open(ctx)
 	must(t, err)
 	r := new(recall.Archive).Reader(files, c, rights)
 	r.Subtrees = listed
 	ways := map[string]bool{}
-	for _, path := range []string{"/shop/a", "/shop/never"} {
+	for _, path := range []string{s.top + "/a", s.top + "/never"} {
 		_, _, err = r.Znode(ctx, path, then)
 		ways["the znode "+path] = !errors.Is(err, zk.ErrNoAuth)
 		_, err = r.Value(ctx, path, then)
 		ways["the value of "+path] = !errors.Is(err, zk.ErrNoAuth)
 	}
-	_, _, err = r.Change(ctx, "/shop/a", s.written)
+	_, _, err = r.Change(ctx, s.top+"/a", s.written)
 	ways["the change"] = err == nil
 
-	q := past.Query{Path: "/shop/a", Since: past.AtZxid(s.since)}
+	q := past.Query{Path: s.top + "/a", Since: past.AtZxid(s.since)}
 	sessions, _, _ := r.UndoSessions(ctx, q, false)
 	ways["undo"] = len(sessions) > 0
 	for name, until := range map[string]past.Moment{"the list": {}, "an older page": then} {
@@ -130,7 +170,7 @@ func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) 
 		ways[name] = len(page.Entries) > 0
 	}
 
-	scope := recall.NewScope(c, rights, nil, "/shop/a", true).WithSubtrees(listed)
+	scope := recall.NewScope(c, rights, nil, s.top+"/a", true).WithSubtrees(listed)
 	replayed, err := recall.NewReplayer(ctx, open).Read(ctx, scope, s.since, s.end)
 	must(t, err)
 	ways["a replay"] = len(zxidsOf(t, scope, replayed)) > 0

@@ -71,7 +71,7 @@ type closedZnodes map[string]bool
 
 // couldReadAt reports whether the session could read the znode that had this path and ACL.
 func (r *Reader) couldReadAt(at string, list []zk.ACL, closed closedZnodes) bool {
-	return r.allows(list) && !closed[r.Subtrees.ListedAncestor(at)]
+	return r.allows(list) && !closed[r.top(at)]
 }
 
 // undoTarget also fills closed.
@@ -83,9 +83,11 @@ func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool,
 	}
 	root := q.Path
 	q.Path = r.abs(root)
+	aclCounts := map[string]int{} // of the listed znodes
 	noteACL := func(at string, list []zk.ACL) {
-		if r.Subtrees.IsListed(at) && !r.allows(list) {
-			closed[at] = true
+		if r.Subtrees.IsListed(at) {
+			aclCounts[at]++
+			closed[at] = closed[at] || !r.allows(list)
 		}
 	}
 	var target *undo.Target
@@ -95,6 +97,11 @@ func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool,
 	})
 	if target == nil {
 		return nil, err
+	}
+	for at, n := range aclCounts {
+		if n > 1 { // it may have been shared only with its last ACL: see shared.go
+			closed[at] = closed[at] || slices.ContainsFunc(r.outer(at), func(above string) bool { return closed[above] })
+		}
 	}
 	err = r.restrict(ctx, target, closed)
 	target.Below(r.client.Chroot())
