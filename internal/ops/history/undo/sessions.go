@@ -30,7 +30,18 @@ type Session struct {
 }
 
 // Sessions returns the sessions whose changes t reverts, with the most deletions first.
-func (t *Target) Sessions() []Session { return t.changes.sessions(t.chroot) }
+// Call Restrict and Below first.
+func (t *Target) Sessions() []Session {
+	t.sumUpChanges()
+	return slices.Clone(t.sessions)
+}
+
+// sumUpChanges frees the tallies, which would take a sixth of a plan's memory.
+func (t *Target) sumUpChanges() {
+	if t.changes != nil {
+		t.sessions, t.changes = t.changes.sessions(t.chroot), nil
+	}
+}
 
 // SortByDepth orders sessions by their shallowest path, then newest first. That puts a recursive mistake
 // before an application's routine changes, which are usually deeper and more numerous.

@@ -46,7 +46,8 @@ type Target struct {
 	warnings     []string
 	notes        []string
 	unmatched    error
-	changes      tallies              // the selected ones
+	changes      tallies // the selected ones, until sessions replaces them
+	sessions     []Session
 	lost         tallies              // see replay
 	stillLost    map[sessionPath]bool // those of lost that are still missing, though their owners run
 	memory       *memlimit.Guard
