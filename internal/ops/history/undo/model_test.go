@@ -301,7 +301,7 @@ func (m *model) replaceTenant() {
 	m.must(m.tenant.Close())
 	m.noteRemovals()
 	m.tenant = m.connect(ann[0])
-	if m.unseen == 0 {
+	if m.unseen != afterTheFiles {
 		clear(m.evicted)
 	}
 }

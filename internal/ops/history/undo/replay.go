@@ -5,6 +5,7 @@ package undo
 import (
 	"bytes"
 	"context"
+	"maps"
 	"path"
 	"slices"
 
@@ -80,6 +81,10 @@ func (r *replay) begin(ctx context.Context, m past.Moment) error {
 	}
 	v := state.Tree.View(0)
 	defer v.Close()
+	maps.DeleteFunc(r.bereft, func(id int64, _ bool) bool {
+		_, open := v.HasSession(id)
+		return !open
+	})
 	earlier := r.znodes
 	r.znodes, r.began, r.known, r.gap = map[string]*znode{}, state.Point, state.Zxid, nil
 	r.load(v, v.Find("/"), "/", nil, earlier)

@@ -9,7 +9,6 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/security/acl"
-	"paddock/zk"
 )
 
 // This file is the table of docs/data/history.md#what-undo-does. Comments name its rows.
@@ -45,7 +44,7 @@ func (p *Plan) decide() {
 		}
 	}
 	for _, j := range p.jobs {
-		p.raise(j)
+		p.complete(j)
 		p.protect(j)
 	}
 }
@@ -283,48 +282,4 @@ func (p *Plan) merge(j *job, r *record) Reason {
 		return Exposed
 	}
 	return Merged
-}
-
-// raise completes the write of a job. If the znode was lost and is back, its versions and its counter must reach those
-// of the lost one.
-func (p *Plan) raise(j *job) {
-	if j.denied || j.aboveChroot || j.Delete || j.have == nil && !j.Create {
-		return
-	}
-	have, base := cmp.Or(j.have, &znode{}), j.base(p.target.kinds.at(j.path))
-	newValue := j.source != nil
-	if base != nil && !have.isEphemeral() && (base.czxid != have.czxid || p.rollsBack(j)) {
-		oldValue, oldACL := j.restored(p.target.kinds)
-		if !p.opt.NoVersions && (newValue || sameValue(have, base) || sameValue(have, oldValue)) {
-			j.Sets = max(0, int(base.version)-int(have.version))
-		}
-		if !p.opt.NoVersions && (j.Create || j.newACL || sameACL(have, base) || sameACL(have, oldACL)) {
-			j.ACLSets = max(0, int(base.aversion)-int(have.aversion))
-		}
-		if !p.opt.NoCounters {
-			j.Behind = max(0, int(j.counter)-int(have.counter))
-			p.warnIfUnknown(j)
-		}
-	}
-	switch {
-	case j.Create:
-	case j.newACL && base == nil:
-		j.Replace(newValue, false)
-		j.RevertACL(j.ACL)
-	default:
-		j.Replace(newValue, j.newACL)
-	}
-	if j.newACL && !p.unfinished(j.ACL, have.acl) && p.Rights.Allow(j.ACL, zk.PermAdmin) {
-		j.Interim = j.ACL // a stop between two of its setACLs then leaves a state that the next plan recognizes
-	}
-}
-
-// warnIfUnknown warns if the files end before the path was last deleted or recreated.
-func (p *Plan) warnIfUnknown(j *job) {
-	end := p.target.known
-	deletedUnseen := j.Create && j.parent.pzxid > end
-	recreatedUnseen := !j.Create && j.have.czxid > end && (j.deleted != nil || p.rollsBack(j))
-	if j.known != nil && (deletedUnseen || recreatedUnseen) {
-		p.warn(warnUnknown, j.Path)
-	}
 }
