@@ -19,6 +19,7 @@ import (
 var asides = map[string]func(d *drill){
 	"undo --values":                   undoValues,
 	"undo --session":                  undoOneSession,
+	"undo --user":                     undoDeployment,
 	"restore --keep-new":              keepNewZnodes,
 	"restore --to again":              repeatRestore,
 	"a leader without the history":    handOverBeforeRestore,
@@ -52,6 +53,18 @@ var checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/db\
 func undoValues(d *drill) {
 	d.spoilConfig()
 	d.do("zk1$ paddock undo /config --values --since BEFORE" + onThisHost + "…\n" + checkKeptConfig)
+}
+
+func undoDeployment(d *drill) {
+	d.spoilConfig()
+	creation := regexp.MustCompile(`op=create path=/config/extra .*address=([\d.]+):`)
+	testutil.Await(d.t, "the creation and its author in the logs", func() bool {
+		d.do("zk1$ paddock history /config --user shop --from /etc/zookeeper/zoo.cfg\n…")
+		return creation.MatchString(d.shell.output())
+	})
+	d.values["ADDRESS"] = creation.FindStringSubmatch(d.shell.output())[1]
+	d.do("zk1$ paddock undo /config --values --acls --creates --user shop --address ADDRESS --since BEFORE" +
+		onThisHost + "0 created, 1 set, 0 ACLs set, 1 deleted, …\n" + checkConfig)
 }
 
 func undoOneSession(d *drill) {
