@@ -122,6 +122,7 @@ func (s *Server) peerPorts(security *credentials.Members) peernet.Options {
 func (s *Server) keepMembers(opt *ensemble.Options, opts Options, start datadir.Decision) error {
 	cfg, e := s.cfg, &s.cfg.Ensemble
 	opt.CheckMembers = cfg.CheckMembers
+	opt.TLSPort = cfg.Secure.Port
 	if e.DesiredMembers != nil {
 		file, err := config.NewMembersFile(cfg, s.store.Watcher().Wrap(cmp.Or(opts.FS, vfs.OS)))
 		s.members = file

@@ -61,6 +61,8 @@ type Options struct {
 	// MinVoters is the number of voters that a reconfig must leave: 2, or 1 with
 	// standaloneEnabled=false.
 	MinVoters int
+	TLSPort   int // for clients, or 0; see checkTLSPorts
+
 	// CheckMembers, if not nil, returns an error for a membership that servers would not start
 	// with.
 	CheckMembers func(*quorum.Config) error
