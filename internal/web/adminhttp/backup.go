@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,6 +57,25 @@ func (s *Server) checkEnabled(enabled bool) error {
 		return refusal{http.StatusInternalServerError, "serializeLastProcessedZxid.enabled is false"}
 	}
 	return nil
+}
+
+// isSnapshotJob reports whether x may come from a backup job. A download always needs the header, so a request
+// without it is an experiment, and gets Apache's error.
+func (x exchange) isSnapshotJob() bool {
+	return x.route == "snapshot" && x.req.Header.Get("Authorization") != ""
+}
+
+// refuseDownload is httpport.Options.Refuse.
+func (s *Server) refuseDownload(w http.ResponseWriter, r *http.Request, why error) bool {
+	x := exchange{ResponseWriter: w, req: r}
+	if below(r.URL.Path, s.prefix) {
+		x.resolveCommand(strings.TrimPrefix(r.URL.Path[len(s.prefix):], "/"))
+	}
+	if !x.isSnapshotJob() {
+		return false
+	}
+	x.failDownload(http.StatusForbidden, why.Error())
+	return true
 }
 
 // failDownload responds to a snapshot job with a status, the reason in a header, and a body that never arrives.

@@ -216,6 +216,16 @@ func TestFailedDownloadHasNoBody(t *testing.T) {
 	}
 }
 
+func TestDownloadFromAnUnknownHostNameHasNoBody(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		res, _, err := start(t, nil).try(request{path: snapshot.path, auth: root, host: "alias.example"})
+		must(t, err)
+		if res.StatusCode != 403 || !strings.Contains(res.Header.Get("X-Error"), "Host") {
+			t.Errorf("status %d, with %v", res.StatusCode, res.Header)
+		}
+	})
+}
+
 // Whoever may write /zookeeper/config may change the members, and the client port lets no stranger set its ACL.
 func TestRestoreCannotOpenTheConfig(t *testing.T) {
 	readOnly, its := []zk.ACL{world(proto.PermRead)}, []zk.ACL{digestOf(billing).with(proto.PermAll)}

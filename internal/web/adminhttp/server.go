@@ -70,7 +70,7 @@ func (s *Server) open(listen httpport.ListenFunc) (*Server, error) {
 	s.port, err = httpport.Open(httpport.Options{
 		Addr: net.JoinHostPort(host, strconv.Itoa(set.Port)), Handler: http.HandlerFunc(s.serveHTTP), Logger: s.log,
 		Listen: listen, IPv4Only: s.cfg.IPv4Only, Secure: secure, Timeout: set.IdleTimeout, MaxHeaderBytes: 16 << 10,
-		AllowedHosts: set.AllowedHosts, Probes: []string{livez, readyz},
+		AllowedHosts: set.AllowedHosts, Probes: []string{livez, readyz}, Refuse: s.refuseDownload,
 	})
 	if err != nil {
 		return nil, err

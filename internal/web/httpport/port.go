@@ -45,6 +45,9 @@ type Options struct {
 	AllowedHosts []string // admin.allowedHosts
 	Probes       []string // paths that take any Host and Origin, and wait for no other request
 	OwnGuard     bool     // Handler asks a Guard itself
+
+	// Refuse, if not nil, may respond to a request that the Guard has refused, and then reports true.
+	Refuse func(w http.ResponseWriter, r *http.Request, why error) bool
 }
 
 // Port is an open port. Use Open.
@@ -119,7 +122,7 @@ func (p *Port) serve(w http.ResponseWriter, r *http.Request) {
 	defer p.logPanic()
 	if !slices.Contains(p.opt.Probes, r.URL.Path) {
 		if err := p.guard.Check(r.Host, r.Header); err != nil && !p.opt.OwnGuard {
-			http.Error(w, err.Error(), http.StatusForbidden)
+			p.refuse(w, r, err)
 			return
 		}
 		select {
@@ -130,6 +133,12 @@ func (p *Port) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	p.opt.Handler.ServeHTTP(w, r)
+}
+
+func (p *Port) refuse(w http.ResponseWriter, r *http.Request, why error) {
+	if p.opt.Refuse == nil || !p.opt.Refuse(w, r, why) {
+		http.Error(w, why.Error(), http.StatusForbidden)
+	}
 }
 
 // logPanic reports a bug, which net/http would log only at the level of failed handshakes.
