@@ -195,6 +195,16 @@ func TestLogsStayOnTheOnlyLastingVolume(t *testing.T) {
 	}
 }
 
+// A restored volume, or one of Apache's image, has no note of an earlier start.
+func TestLogsOfAnotherServerAreNotLostTwice(t *testing.T) {
+	root := withMounts(t, "/data /datalog::/docker/volumes/"+strings.Repeat("5e", 32)+"/_data")
+	put(t, root+"/data/version-2/snapshot.5", "")
+	s, cfg := standalone(t, root, "ZOO_ACCEPT_LOSS=logs")
+	if err := launch(s, cfg); err != nil || cfg.DataLogDir != "/data" {
+		t.Errorf("the logs go to %s, with the error %v", cfg.DataLogDir, err)
+	}
+}
+
 func TestLogsAreNotLostTwice(t *testing.T) {
 	root := withMounts(t, "/data /datalog::/docker/volumes/"+strings.Repeat("5e", 32)+"/_data")
 	put(t, root+"/data/version-2/snapshot.5", "")
