@@ -213,6 +213,7 @@ func TestNewParentsGetTheSameACL(t *testing.T) {
 		{"", "ip:127.0.0.1:cdrwa", ""},
 		{login, "world:anyone:r", readOnly + "'digest,'ops:" + acl.DigestHashes([]byte("ops:secret"))[0] + "\n: cdrwa\n"},
 		{"", "world:anyone:r", open},
+		{"", "world:anyone:r,ip:192.0.2.1:rw", readOnly + "'ip,'192.0.2.1\n: cdrwa\n"},
 	} {
 		servertest.Bubble(t, func(t *testing.T) {
 			addr := zktest.Start(t, zktest.WithSetting("acl.subtrees", "/*")).Addr()

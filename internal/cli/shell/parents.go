@@ -28,9 +28,23 @@ func (s *shell) createWithParents(ctx context.Context, op zk.Op, at string, list
 	withCreator := append(slices.Clip(list), zk.ACL{Perms: zk.PermAll, Scheme: acl.Auth})
 	result, err := s.c.CreateWithParents(ctx, op, withCreator)
 	if errors.Is(err, zk.ErrInvalidACL) { // the creator is anonymous
-		return s.c.CreateWithParents(ctx, op, zk.OpenACL)
+		return s.createForOwners(ctx, op, at, list)
 	}
 	return result, err
+}
+
+// createForOwners gives the identities in list all permissions on the new parents. If it names none, they are open.
+func (s *shell) createForOwners(ctx context.Context, op zk.Op, at string, list []zk.ACL) (zk.OpResult, error) {
+	widened, hasOwner := slices.Clone(list), false
+	for i, entry := range list {
+		if entry.Scheme != acl.World {
+			widened[i].Perms, hasOwner = zk.PermAll, true
+		}
+	}
+	if !hasOwner {
+		return s.c.CreateWithParents(ctx, op, zk.OpenACL)
+	}
+	return s.createBelowClosed(ctx, op, at, widened)
 }
 
 // createBelowClosed is for an ACL that may not let this session create children. Each new parent has an extra entry
