@@ -20,7 +20,7 @@ import (
 // Doctor prints the report of paddock doctor.
 func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 	if asJSON {
-		return json.NewEncoder(w).Encode(r)
+		return json.NewEncoder(jsonWriter{w}).Encode(r)
 	}
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(format string, args ...any) {
@@ -105,7 +105,7 @@ func byReason(all []doctor.Unchecked) (texts []string) {
 
 // printable keeps text from servers and file names from controlling the terminal.
 func printable(r rune) rune {
-	if unicode.IsControl(r) {
+	if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
 		return ' '
 	}
 	return r

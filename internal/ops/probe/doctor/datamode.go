@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/security/acl"
@@ -34,7 +33,7 @@ func (e *exam) checkDataMode(s *server, src *storage.Source, v tree.View) {
 	}
 	var dirs []string
 	for _, dir := range slices.Compact([]string{s.cfg.DataDir, s.cfg.DataLogDir}) {
-		dirs = append(dirs, shellQuote(vfs.Abs(datadir.Files(dir))))
+		dirs = append(dirs, shellQuote(vfs.Abs(dir)))
 	}
 	e.find(warning, "disk", s, "any local user can read closed znodes from the data files, such as %s", files[i].Path).
 		advise("Add backup users to the server's group. Then, as the server's user, run: find " +
