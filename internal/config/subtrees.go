@@ -73,10 +73,22 @@ func DroppedSubtree(earlier []string, last string) string {
 	return ""
 }
 
-// refuseDroppedSubtree refuses a line that was probably meant to add to the earlier lines, which it replaces.
-func (l *loader) refuseDroppedSubtree(s setting, earlier []string) {
-	if dropped := DroppedSubtree(earlier, s.value); dropped != "" {
-		l.refuse(s.origin, s.key, s.value, "replaces an earlier line, which would leave "+printable(dropped)+
-			" unprotected: write one comma-separated list")
+// noteSubtrees records a value of acl.subtrees, and the earlier lines of the same file.
+func (l *loader) noteSubtrees(s setting, earlierLines []string) {
+	l.subtreeLists = append(append(l.subtreeLists, earlierLines...), s.value)
+	l.lastSubtrees = s
+}
+
+// refuseDroppedSubtree refuses a value that was probably meant to add to the earlier ones, which it replaces.
+func (l *loader) refuseDroppedSubtree() {
+	s := l.lastSubtrees
+	if dropped := DroppedSubtree(l.subtreeLists, s.value); dropped != "" {
+		l.refuse(s.origin, s.key, s.value, "replaces an earlier line or -D option, which would leave "+
+			printable(dropped)+" unprotected: write one comma-separated list")
+	}
+	for _, next := range l.inOrder() {
+		if strings.HasSuffix(s.value, ",") && strings.HasPrefix(next.key, "/") {
+			l.refuse(next.origin, nameOnly(next.key), "", "is no part of acl.subtrees: write the list on one line")
+		}
 	}
 }
