@@ -26,7 +26,7 @@ import (
 
 const (
 	inFlight      = 64      // calls; Apache's server throttles all clients at 1000 requests
-	inFlightNames = 128     // calls that read no data
+	inFlightNames = 192     // calls that read no data
 	inFlightStats = 256     // calls whose response has a fixed size
 	window        = 512     // znodes that a walk reads at a time
 	windowBytes   = 2 << 20 // of their data and their lists of children

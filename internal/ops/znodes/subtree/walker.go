@@ -22,12 +22,14 @@ type walker struct {
 	visit func(*Node) error
 	ahead int    // znodes to read next; it follows the size of the last ones
 	open  []*dir // the directories of the current znode and its ancestors, outermost first
+
+	requests []request // a buffer for readAhead
 }
 
 // A dir is the children of a znode that are not yet visited.
 type dir struct {
 	parent *Node    // nil for the roots of the walk
-	read   []*entry // the first ones
+	read   []entry  // the first ones
 	unread []string // the names of the others; for roots, their paths
 
 	listBytes int                // of all children
@@ -38,9 +40,9 @@ type dir struct {
 // An entry is a znode that has been read.
 type entry struct {
 	name     string
-	node     Node
+	node     *Node
 	err      error // it fails the walk unless the znode is pruned
-	children dir
+	children *dir  // nil if there are none
 }
 
 func (e *entry) size() int { return len(e.node.Data) + nameBytes*len(e.node.Children) }
@@ -59,15 +61,12 @@ func (w *walker) descend(ctx context.Context, d *dir) error {
 			continue
 		}
 		e := d.read[0]
-		d.read[0], d.read = nil, d.read[1:]
+		d.read[0], d.read = entry{}, d.read[1:]
 		if e.err != nil {
 			return e.err
 		}
 		e.node.Last = len(d.read)+len(d.unread) == 0
-		if err := w.visitEntry(e); err != nil {
-			return err
-		}
-		if err := w.descend(ctx, &e.children); err != nil {
+		if err := w.visitEntry(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -75,9 +74,12 @@ func (w *walker) descend(ctx context.Context, d *dir) error {
 	return nil
 }
 
-// visitEntry visits a znode, and forgets the children that the visit has pruned.
-func (w *walker) visitEntry(e *entry) error {
-	n, d := new(e.node), &e.children // a copy, because a caller that keeps it must not keep the entry
+// visitEntry visits a znode, and then those of its children that the visit has not pruned.
+func (w *walker) visitEntry(ctx context.Context, e entry) error {
+	n, d := e.node, e.children
+	if d == nil {
+		return w.visit(n)
+	}
 	lastRead := ""
 	if count := len(n.Children) - len(d.unread); count > 0 {
 		lastRead = n.Children[count-1]
@@ -85,7 +87,7 @@ func (w *walker) visitEntry(e *entry) error {
 	if err := w.visit(n); err != nil {
 		return err
 	}
-	d.read = slices.DeleteFunc(d.read, func(child *entry) bool {
+	d.read = slices.DeleteFunc(d.read, func(child entry) bool {
 		_, wanted := slices.BinarySearch(n.Children, child.name)
 		return !wanted
 	})
@@ -94,7 +96,7 @@ func (w *walker) visitEntry(e *entry) error {
 		next++
 	}
 	d.unread = n.Children[next:]
-	return nil
+	return w.descend(ctx, d)
 }
 
 // A request is an unread child.
@@ -104,7 +106,8 @@ type request struct {
 }
 
 // nextUnread returns the first unread znodes within the horizon.
-func (w *walker) nextUnread() (requests []request) {
+func (w *walker) nextUnread() []request {
+	requests := w.requests[:0]
 	znodes, bytes := 0, 0 // that are read, and come before
 	full := func() bool { return len(requests) >= w.ahead || znodes >= horizon || bytes > windowBytes }
 	var scan func(*dir)
@@ -112,7 +115,9 @@ func (w *walker) nextUnread() (requests []request) {
 		for i := 0; i < len(d.read) && !full(); i++ {
 			znodes++
 			bytes += d.read[i].size()
-			scan(&d.read[i].children)
+			if children := d.read[i].children; children != nil {
+				scan(children)
+			}
 		}
 		for i := 0; i < len(d.unread) && !full(); i++ {
 			requests = append(requests, request{d, d.unread[i]})
@@ -126,13 +131,15 @@ func (w *walker) nextUnread() (requests []request) {
 
 // readAhead reads at least the next znode.
 func (w *walker) readAhead(ctx context.Context) {
-	requests := w.nextUnread()
+	w.requests = w.nextUnread()
+	requests := w.requests
+	defer clear(requests)
 	w.listStats(ctx, requests)
 	limit := inFlightNames
 	if w.Data {
 		limit = inFlight
 	}
-	entries := make([]*entry, len(requests))
+	entries := make([]entry, len(requests))
 	var bytes, done atomic.Int64
 	each(len(requests), limit, func(i int) error {
 		e := w.readEntry(ctx, requests[i].dir, requests[i].name)
@@ -151,7 +158,8 @@ func (w *walker) readAhead(ctx context.Context) {
 			d.read = append(d.read, e)
 		}
 	}
-	w.ahead = max(1, min(window, 4*w.ahead, int(windowBytes*done.Load()/max(1, bytes.Load()))))
+	fitting := int(windowBytes * done.Load() / max(1, bytes.Load()))
+	w.ahead = max(1, min(window, fitting, max(w.ahead, 4*int(done.Load()))))
 }
 
 // listStats fills dir.stats, if the walk needs nothing else of a leaf.
@@ -174,9 +182,9 @@ func (w *walker) listStats(ctx context.Context, requests []request) {
 }
 
 // readEntry needs no request for a child with an entry in d.stats, unless it has children to list.
-func (w *walker) readEntry(ctx context.Context, d *dir, name string) *entry {
-	e := &entry{name: name, node: Node{Path: name}}
-	n := &e.node
+func (w *walker) readEntry(ctx context.Context, d *dir, name string) entry {
+	n := &Node{Path: name}
+	e := entry{name: name, node: n}
 	if d.parent != nil {
 		n.Path, n.Depth = Join(d.parent.Path, name), d.parent.Depth+1
 	}
@@ -188,55 +196,53 @@ func (w *walker) readEntry(ctx context.Context, d *dir, name string) *entry {
 	if d.parent != nil && errors.Is(e.err, zk.ErrNoAuth) {
 		n.Denied, e.err = e.err, nil
 	}
-	e.children = dir{parent: n, unread: n.Children, listBytes: listBytes(n.Children)}
+	if len(n.Children) > 0 {
+		e.children = &dir{parent: n, unread: n.Children, listBytes: listBytes(n.Children)}
+	}
 	return e
 }
 
 // read fills n. Its Stat comes with the data, so the version is that of the data.
-// If the znode is likely to exist, its ACL is requested without waiting for the first response.
-func (w *walker) read(ctx context.Context, n *Node, likely bool) error {
-	list := n.Depth+1 != w.Levels
-	var op zk.Op
+// If the znode is likely to exist, its data and its ACL are requested together.
+func (w *walker) read(ctx context.Context, n *Node, likely bool) (err error) {
+	list, hasACL := n.Depth+1 != w.Levels, false
 	switch {
+	case w.Data && w.ACL && likely:
+		hasACL, err = true, w.readDataAndACL(ctx, n)
 	case w.Data:
-		op = zk.GetOp(n.Path)
+		n.Data, n.Stat, err = w.c.Get(ctx, n.Path)
 	case list && w.Watch:
-		op = zk.ChildrenWithStatOp(n.Path).Watch()
+		n.Children, n.Stat, n.Watch, err = w.c.ChildrenWatch(ctx, n.Path)
 	case list:
-		op = zk.ChildrenWithStatOp(n.Path)
+		n.Children, n.Stat, err = w.c.ChildrenWithStat(ctx, n.Path)
 	case w.ACL: // unlike exists, this also works with only the admin permission
-		r, err := w.c.Async(ctx, zk.GetACLOp(n.Path)).Wait()
-		n.ACL, n.Stat = r.ACL, r.Stat
+		n.ACL, n.Stat, err = w.c.GetACL(ctx, n.Path)
 		return err
 	default:
-		r, err := w.c.Async(ctx, zk.ExistsOp(n.Path)).Wait()
-		if err == nil && !r.Exists {
+		var exists bool
+		n.Stat, exists, err = w.c.Exists(ctx, n.Path)
+		if err == nil && !exists {
 			err = &zk.Error{Op: "exists", Path: n.Path, Code: zk.ErrNoNode}
 		}
-		n.Stat = r.Stat
-		return err
 	}
-	first := w.c.Async(ctx, op)
-	var acl *zk.Future[zk.OpResult]
-	if w.ACL && likely {
-		acl = w.c.Async(ctx, zk.GetACLOp(n.Path))
+	isParent := n.Stat.NumChildren > 0
+	if err == nil && w.Data && list && isParent {
+		n.Children, err = w.c.Children(ctx, n.Path)
 	}
-	r, err := first.Wait()
+	if err == nil && !hasACL && (w.ACL || w.ParentACL && isParent) {
+		n.ACL, _, err = w.c.GetACL(ctx, n.Path)
+	}
+	slices.Sort(n.Children)
+	return err
+}
+
+func (w *walker) readDataAndACL(ctx context.Context, n *Node) error {
+	data := w.c.Async(ctx, zk.GetOp(n.Path))
+	list, _, aclErr := w.c.GetACL(ctx, n.Path)
+	r, err := data.Wait()
 	if err != nil {
 		return err
 	}
-	n.Data, n.Stat, n.Children, n.Watch = r.Data, r.Stat, r.Names, r.Events
-	isParent := n.Stat.NumChildren > 0
-	if acl == nil && (w.ACL || w.ParentACL && isParent) {
-		acl = w.c.Async(ctx, zk.GetACLOp(n.Path))
-	}
-	if w.Data && list && isParent {
-		n.Children, err = w.c.Children(ctx, n.Path)
-	}
-	slices.Sort(n.Children)
-	if err == nil && acl != nil {
-		r, err = acl.Wait()
-		n.ACL = r.ACL
-	}
-	return err
+	n.Data, n.Stat, n.ACL = r.Data, r.Stat, list
+	return aclErr
 }
