@@ -51,7 +51,8 @@ func (p *Plan) reopens(guard *job, old *znode, isLast bool) bool {
 		return false
 	}
 	closedAt := t.before.ended
-	return (t.after == nil || !isPublic(t.after.acl)) && closedAt < old.ended && (isLast || old.mzxid < closedAt)
+	endedInTheRun := closedAt <= old.ended && (t.after == nil || old.ended < t.after.ended)
+	return endedInTheRun && (isLast || old.mzxid < closedAt)
 }
 
 // protect plans to restore the ACLs that close j's old value before that value is written, and not last as usual.

@@ -91,10 +91,10 @@ func seen(events []event) (list []event) {
 			list = append(list, stretch...)
 		default:
 			if from != nil {
-				list = append(list, event{before: from, by: "other", unseen: first.unseen})
+				list = append(list, event{n: first.n, before: from, by: "other", unseen: first.unseen})
 			}
 			if to != nil {
-				list = append(list, event{after: to, by: "other", unseen: first.unseen})
+				list = append(list, event{n: first.n, after: to, by: "other", unseen: first.unseen})
 			}
 		}
 	}
@@ -197,7 +197,7 @@ func (o *oracle) decide(paths []string) {
 		o.stories[at] = o.storyOf(at)
 	}
 	spare := map[string]bool{} // in tree only in case a child needs them
-	var doomed []string
+	var doomed, waiting []string
 	for _, at := range paths { // parents first
 		s := o.stories[at]
 		last := s.lastIndex(func(_ int, e event) bool {
@@ -214,6 +214,9 @@ func (o *oracle) decide(paths []string) {
 			}
 		case o.now[at] == nil:
 			spare[at] = !o.missing(at)
+			if !spare[at] && o.tree[at] == nil {
+				waiting = append(waiting, at)
+			}
 		default:
 			o.existing(at)
 		}
@@ -221,8 +224,9 @@ func (o *oracle) decide(paths []string) {
 	for _, at := range slices.Backward(paths) {
 		isChild := func(other string) bool { return path.Dir(other) == at && o.tree[other] != nil }
 		hasChild := slices.ContainsFunc(paths, isChild)
+		awaits := slices.ContainsFunc(waiting, func(below string) bool { return strings.HasPrefix(below, at+"/") })
 		switch {
-		case !hasChild && (spare[at] || slices.Contains(doomed, at)):
+		case !hasChild && (spare[at] || slices.Contains(doomed, at) && !awaits):
 			delete(o.tree, at)
 			delete(o.guards, at)
 		case slices.Contains(doomed, at):
@@ -386,24 +390,11 @@ func (o *oracle) write(at string, e *event) bool {
 		if !o.kinds.ACLs || !r.edited || r.start.before.parts[aclAspect] != o.tree[guard].parts[aclAspect] {
 			return false
 		}
-		staysClosed := r.later == nil || !o.aclBefore(guard, r.later).public()
-		if !staysClosed || r.start.n > e.n || e != o.lastDeletion(at) && e.before.written > r.start.n {
+		inTheRun := r.start.n <= e.n && (r.later == nil || e.n < r.later.n)
+		if !inTheRun || e != o.lastDeletion(at) && e.before.written > r.start.n {
 			return false
 		}
 	}
 	o.tree[at].parts[valueAspect], o.guards[at] = e.before.parts[valueAspect], guards
 	return true
-}
-
-// aclBefore returns the last state of a path before a later change.
-func (o *oracle) aclBefore(at string, later *event) *state {
-	s := o.stories[at]
-	i := s.lastIndex(func(i int, _ event) bool { return &s.events[i] == later })
-	switch {
-	case !later.creates():
-		return later.before
-	case s.endsDeleted(i):
-		return s.events[i-1].before
-	}
-	return later.after
 }

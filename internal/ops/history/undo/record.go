@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paddock/internal/ops/znodes/value"
+	"paddock/proto"
 )
 
 // A record is all that a plan needs of one path's history. The methods in this file sum up the changes, in their
@@ -22,11 +23,12 @@ type record struct {
 	// beforeVisitor is the record before a container, TTL or ephemeral znode took the place of the deleted one.
 	beforeVisitor *record
 
-	deleter        int64 // the session that made deleted
-	counter        int32 // the highest that the path has had
-	removedBy      actor // who deleted it last
-	replaced       bool  // a chosen author has recreated deleted
-	createdChanged bool  // created has a later change
+	clock          proto.Zxid // of the change that the record is taking
+	deleter        int64      // the session that made deleted
+	counter        int32      // the highest that the path has had
+	removedBy      actor      // who deleted it last
+	replaced       bool       // a chosen author has recreated deleted
+	createdChanged bool       // created has a later change
 }
 
 // An actor is who made a change, as far as the table cares.
@@ -62,15 +64,16 @@ func (t *track) extend(z *znode) {
 }
 
 // interrupt takes a later change of z.
-func (t *track) interrupt(z *znode) {
+func (t *track) interrupt(z *znode, at proto.Zxid) {
 	if t.running() {
 		t.after = new(*z)
+		t.after.ended = at
 	}
 }
 
 func (r *record) interrupt(z *znode) {
-	r.value.interrupt(z)
-	r.acl.interrupt(z)
+	r.value.interrupt(z, r.clock)
+	r.acl.interrupt(z, r.clock)
 }
 
 // isCreation reports whether z is the znode of a selected create.
@@ -91,7 +94,7 @@ func (r *record) edit(t *track, z *znode) {
 func (r *record) editLater(t *track, z *znode, by actor) {
 	r.createdChanged = true
 	if by != chosen {
-		t.interrupt(z)
+		t.interrupt(z, r.clock)
 	}
 }
 
@@ -135,10 +138,10 @@ func (r *record) recreate(z *znode, by actor) {
 	}
 	// The same bytes are no later change. That is also how an earlier undo looks.
 	if newValue {
-		r.value.interrupt(r.deleted)
+		r.value.interrupt(r.deleted, r.clock)
 	}
 	if newACL {
-		r.acl.interrupt(r.deleted)
+		r.acl.interrupt(r.deleted, r.clock)
 	}
 }
 
@@ -150,7 +153,8 @@ func (r *record) create(z *znode) {
 
 // catchUp takes the changes that the files lack: those that lead from r.known to now, which is nil for a missing znode.
 // Nothing shows what they wrote in between, so they are all later changes.
-func (r *record) catchUp(now *znode) {
+func (r *record) catchUp(now *znode, at proto.Zxid) {
+	r.clock = at
 	known := r.known
 	if known != nil && now != nil && known.czxid == now.czxid {
 		if known.mzxid != now.mzxid {

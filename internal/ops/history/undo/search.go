@@ -100,7 +100,7 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 	}
 	s.noteUnreadDeletions(s.known)
 	for at, r := range s.records {
-		r.catchUp(s.znodes[at])
+		r.catchUp(s.znodes[at], s.known)
 	}
 	for at := range beforeGap {
 		if s.znodes[at] == nil {
@@ -129,6 +129,7 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 func (s *search) noteUnreadDeletions(until proto.Zxid) {
 	for at, zxid := range s.deletedUnread {
 		if r := s.records[at]; zxid <= until && r.deleted != nil {
+			r.clock = zxid
 			r.remove(r.deleted, other)
 		}
 	}
@@ -164,6 +165,7 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 	if r == nil {
 		r = &record{path: z.path}
 	}
+	r.clock = c.Zxid
 	kinds := s.kinds.at(c.Path)
 	switch c.Op {
 	case change.Create:

@@ -41,6 +41,8 @@ func (p *Plan) decide() {
 			j.parent.isNeeded = true
 		case j.Delete:
 			j.parent.childrenStay--
+		case j.have == nil && (j.left == Exposed || j.childrenStay > 0): // it can return once an ACL is closed
+			j.parent.childrenStay++
 		}
 	}
 	for _, j := range p.jobs {
@@ -57,7 +59,7 @@ func (p *Plan) decidePath(j *job) {
 		}
 		return
 	}
-	r.catchUp(j.have)
+	r.catchUp(j.have, p.target.known+1)
 	switch {
 	case j.aboveChroot:
 	case p.rollsBack(j):
