@@ -37,7 +37,7 @@ func TestPlaintextPortEqualsTheTLSPort(t *testing.T) {
 	})
 }
 
-func TestReconfigToTheTLSPortIsReportedAndCanBeFixed(t *testing.T) {
+func TestReconfigToTheTLSPortIsRefused(t *testing.T) {
 	t.Parallel()
 	onTestHost(t, func(h *testHost) {
 		const line = "server.1=127.0.0.1:2881:3881"
@@ -50,9 +50,8 @@ func TestReconfigToTheTLSPortIsReportedAndCanBeFixed(t *testing.T) {
 		h.write("@/data/myid", "1")
 		server, log := h.serve("@/zoo.cfg", keys)
 		h.setenv("PADDOCK_TLS_TRUSTSTORE=" + ca.TrustStore(certtest.PEM))
-		h.want("cli reconfig -add "+line+";2181", 0)
-		log.Await(t, "equals secureClientPort, so the server cannot restart")
-		h.want("doctor @/zoo.cfg", 1, "equals secureClientPort")
+		h.want("cli reconfig -add "+line+";2181", 1)
+		log.Await(t, "port 2181 has TLS: end the line of server 1 with ;;2181")
 		h.want("cli reconfig -add "+line+";;2181", 0)
 		server.Stop(t, syscall.SIGTERM)
 		h.start("server @/zoo.cfg")
