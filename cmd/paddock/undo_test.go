@@ -72,6 +72,22 @@ func TestLargeOldValueComesBackInAnEnsemble(t *testing.T) {
 	}
 }
 
+func TestUndoKnowsSubtreesThatZooCfgLacks(t *testing.T) {
+	t.Parallel()
+	for _, whitelist := range []string{"srvr", "conf"} {
+		s := servertest.Start(t, servertest.Options{Command: paddock("server", "--set", "acl.subtrees=/*").Args,
+			Settings: map[string]string{"4lw.commands.whitelist": whitelist}})
+		c, ctx := servertest.Connect(t, s.Addr(), zk.WithDigest("shop", "secret")), t.Context()
+		_, err := c.Multi(ctx, zk.CreateOp("/shop", nil, zk.CreatorAllACL, 0), zk.CreateOp("/shop/pw", nil, zk.OpenACL, 0))
+		must(t, err)
+		must(t, c.Delete(ctx, "/shop/pw", -1))
+		_, err = c.SetACL(ctx, "/shop", zk.OpenACL, -1)
+		must(t, err)
+		wantPast(t, s.ConfigFile(), "undo /shop --since 1h --server "+s.Addr(), 3,
+			"left /shop/pw: *close the ACL of /shop*", "0 created, *", "*incomplete*")
+	}
+}
+
 func TestValuesCannotControlATerminal(t *testing.T) {
 	t.Parallel()
 	const value, escaped = "a\x1b[2J\u009b", `a\x1b[2J\u009b`

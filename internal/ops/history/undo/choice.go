@@ -59,6 +59,9 @@ func (c *choice) unmatched(root string) error {
 	for _, id := range c.who.Sessions {
 		check(c.sessions[id], "session", proto.SessionID(id))
 	}
+	if len(c.unknown) > 0 { // gaps says that some clients cannot be matched
+		return errors.Join(errs...)
+	}
 	for _, user := range c.who.Users {
 		check(slices.ContainsFunc(clients, func(a past.Author) bool { return a.IsUser(user) }), "user", user)
 	}

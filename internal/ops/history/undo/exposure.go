@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
@@ -14,7 +15,17 @@ import (
 
 // An old value must never be written where anyone can read it, unless anyone could when it was replaced.
 
-func isPublic(list []zk.ACL) bool { return acl.PermsOfWorld(list)&zk.PermRead != 0 }
+func isPublic(list []zk.ACL) bool {
+	admitsAnyAddress := func(a zk.ACL) bool {
+		return a.Scheme == acl.IP && strings.HasSuffix(a.ID, "/0") && a.Perms&zk.PermRead != 0
+	}
+	return acl.PermsOfWorld(list)&zk.PermRead != 0 || slices.ContainsFunc(list, admitsAnyAddress)
+}
+
+// mayBeListed reports whether acl.subtrees may list a path. A zoo.cfg does not show a value from another source.
+func (p *Plan) mayBeListed(path string) bool {
+	return p.target.listed(path) || p.opt.Listed != nil && p.opt.Listed(path)
+}
 
 // guards returns the jobs of the znodes whose ACL kept old from the public: j itself, and ancestors that acl.subtrees
 // may list. Ancestors matter only if j's planned ACL lets anyone read.
@@ -23,7 +34,7 @@ func (p *Plan) guards(j *job, old *znode) (guards []*job) {
 		guards = append(guards, j)
 	}
 	for above := j.parent; above != nil && len(old.closedAbove) > 0; above = above.parent {
-		if slices.Contains(old.closedAbove, above.path) && p.target.listed(above.path) {
+		if slices.Contains(old.closedAbove, above.path) && p.mayBeListed(above.path) {
 			guards = append(guards, above)
 		}
 	}
@@ -45,6 +56,9 @@ func (p *Plan) exposer(j *job, old *znode) *job {
 
 // reopens reports whether only selected changes of guard's ACL had closed old, and they are reverted. That covers
 // a value from before those changes, and the last value, which a reverted ACL would open in an existing znode too.
+//
+// For example, the author closes the open /a, and then someone writes v2 over v1, and v3 over v2. Once the ACL is
+// reverted, v1 may return, because it was public, and v3, which /a would still have. v2 may not.
 func (p *Plan) reopens(guard *job, old *znode, isLast bool) bool {
 	t := guard.acl
 	if !p.target.kinds.ACLs || !t.edited || !slices.Equal(guard.ACL, t.before.acl) {

@@ -44,6 +44,27 @@ func TestNotesOnWorkOutsideTheSelection(t *testing.T) {
 	})
 }
 
+func TestTheOnlyCopyOfAMovedZnodeStays(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		from, to := s.root+"/old", s.root+"/new"
+		s.do(create(from, "precious"))
+		since := s.now()
+		_, err := s.c.Multi(s.ctx, create(to, "precious"), remove(from))
+		s.must(err)
+		undo := func(root string, want ...Left) {
+			target, err := Find(s.ctx, s.files(), past.Query{Path: root, Since: since, Who: only(s)}, Kinds{Creates: true})
+			s.must(err)
+			if plan := s.plan(target, Options{}); !slices.Equal(plan.Left(), want) || plan.Summary().Deleted > 0 {
+				s.Errorf("undo of %s leaves %v, want %v; %+v", root, plan.Left(), want, plan.Summary())
+			}
+		}
+		undo(to, Left{Path: to, Reason: Moved})
+		s.anonymous().do(create(from, "default"))
+		undo(s.root, Left{Path: to, Reason: Moved}, Left{Path: from, Reason: ExistsAgain})
+	})
+}
+
 // A server in a test keeps no client log.
 func TestUnknownClientIsAGap(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
@@ -52,7 +73,7 @@ func TestUnknownClientIsAGap(t *testing.T) {
 		s.do(remove(s.root))
 		target, err := Find(s.ctx, s.files(), q, Kinds{})
 		s.expectError(err, "no log names the user and address of session "+s.c.SessionID().String())
-		s.expectError(target.Unmatched(), "user ann made no change")
+		s.must(target.Unmatched()) // ann may well be that session
 	})
 }
 

@@ -221,6 +221,16 @@ func (o *oracle) decide(paths []string) {
 			o.existing(at)
 		}
 	}
+	stayDeleted := slices.DeleteFunc(slices.Clone(paths), func(at string) bool {
+		return !o.left[at] || o.lastDeletion(at) == nil
+	})
+	doomed = slices.DeleteFunc(doomed, func(at string) bool { // the only copy of a moved value stays
+		data := o.now[at].parts[valueAspect]
+		had := func(old string) bool { return o.lastDeletion(old).before.parts[valueAspect] == data }
+		moved := data != "" && slices.ContainsFunc(stayDeleted, had)
+		o.left[at] = o.left[at] || moved
+		return moved
+	})
 	for _, at := range slices.Backward(paths) {
 		isChild := func(other string) bool { return path.Dir(other) == at && o.tree[other] != nil }
 		hasChild := slices.ContainsFunc(paths, isChild)

@@ -16,7 +16,7 @@ type record struct {
 	path       string
 	value, acl track
 	deleted    *znode // as it was before the last selected deletion
-	created    *znode // with Kinds.Creates: what a chosen author created where nothing was
+	created    *znode // with Kinds.Creates: what a chosen author created where nothing was, even if it is gone
 	known      *znode // at the end of the files; nil if the path did not exist
 	then       *znode // at the moment of a rollback, or as the parent of a deleted znode
 

@@ -28,6 +28,7 @@ const (
 	Merged            Reason = "merged"
 	CreatedAndChanged Reason = "createdAndChanged"
 	ChildStays        Reason = "childStays"
+	Moved             Reason = "moved"
 	Exposed           Reason = "exposed"
 	Expiring          Reason = "expiring"
 	Ephemeral         Reason = "ephemeral"
@@ -45,6 +46,7 @@ var reasonTexts = map[Reason]string{
 	Merged:            "its value was changed again, and is only partly reverted, to keep those later changes",
 	CreatedAndChanged: "it may have been changed since its selected creation",
 	ChildStays:        "a child of it stays",
+	Moved:             "it may be the only copy of a moved znode, whose old path is not restored",
 	Exposed:           "anyone could read its old value, which was protected",
 	Expiring:          "it is now a container or TTL znode, which the server can remove (delete it and undo again)",
 	Ephemeral:         "an ephemeral znode now has its path or that of an ancestor",

@@ -35,6 +35,7 @@ type search struct {
 	opening               past.Change
 	creations             map[string]bool // by chosen authors, if those are not selected
 	multis                multis
+	deletesOutside        map[proto.Zxid]bool // see Target
 
 	vanished      map[string]bool       // the paths that were deleted in a gap
 	deletedUnread map[string]proto.Zxid // the first deletion of each record between a gap and the next snapshot
@@ -147,6 +148,9 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 	if z == nil || !tree.Contains(s.root, c.Path) {
 		if path.Base(c.Path) != subtree.ScratchName {
 			s.multis.note(&s.multis.outside, c.Zxid)
+			if s.kinds.Creates && inRange && c.Op == change.Delete && c.Txn == proto.OpMulti {
+				s.deletesOutside[c.Zxid] = true
+			}
 		}
 		return
 	}

@@ -30,6 +30,9 @@ func (p *Plan) decide() {
 	for _, j := range p.jobs { // parents first: a child depends on their existence and their ACLs
 		p.decidePath(j)
 	}
+	if p.target.kinds.Creates {
+		p.keepMoved()
+	}
 	for _, j := range slices.Backward(p.jobs) { // children first: they decide which parents must exist
 		if j.Delete && (j.childrenStay > 0 || j.isNeeded) {
 			j.Delete, j.left = false, ChildStays
@@ -48,6 +51,21 @@ func (p *Plan) decide() {
 	for _, j := range p.jobs {
 		p.complete(j)
 		p.protect(j)
+	}
+}
+
+// keepMoved is an exception to row 7. If the old name of a moved znode does not return, the new one is the only copy.
+func (p *Plan) keepMoved() {
+	unrestored := map[string]bool{} // values
+	for _, j := range p.jobs {
+		if j.left != "" && j.deleted != nil && len(j.deleted.data) > 0 {
+			unrestored[string(j.deleted.data)] = true
+		}
+	}
+	for _, j := range p.jobs {
+		if j.Delete && (unrestored[string(j.known.data)] || p.target.deletesOutside[j.known.czxid]) {
+			j.Delete, j.left = false, Moved
+		}
 	}
 }
 
@@ -115,6 +133,9 @@ func (p *Plan) decideMissing(j *job, r *record, kinds Kinds) {
 	default: // row 1
 		valueLeft, aclLeft := r.value.remainder(oldValue, sameValue), r.acl.remainder(oldACL, sameACL)
 		j.Create, j.left = true, cmp.Or(valueLeft, aclLeft)
+		if r.deleted != nil && subtree.Reopens(r.deleted.acl, j.ACL) {
+			p.warn(warnReopened, j.Path)
+		}
 	}
 }
 
@@ -252,8 +273,10 @@ func (j *job) otherType(earlier ...*znode) Reason {
 
 // finishACL plans the last step of an earlier run that stopped with a temporary ACL, and reports whether there is one.
 func (p *Plan) finishACL(j *job, want *znode) bool {
-	ours := want.czxid != j.have.czxid || want == j.acl.before && want.aversion != j.have.aversion && !j.acl.running()
-	if !ours || !p.unfinished(want.acl, j.have.acl) {
+	// An earlier run has either recreated the znode, or set its ACL after the selected changes.
+	recreated := want.czxid != j.have.czxid
+	setLater := want == j.acl.before && want.aversion != j.have.aversion && !j.acl.running()
+	if !recreated && !setLater || !p.unfinished(want.acl, j.have.acl) {
 		return false
 	}
 	j.ACL, j.newACL = want.acl, true

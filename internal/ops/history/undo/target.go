@@ -40,6 +40,8 @@ type Target struct {
 	ephemerals map[string]*znode     // at the moment of a rollback
 	listed     func(string) bool     // whether acl.subtrees may list a path
 
+	deletesOutside map[proto.Zxid]bool // the multis in the range that deleted a znode outside root
+
 	from, to     past.Point // see Plan.Moments
 	since, until proto.Zxid // see Range
 	gaps         []string   // why selected changes may be missing
@@ -107,7 +109,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	}
 	s := &search{replay: newReplay(files, q.Path), query: q, kinds: kinds, choice: choice, changes: tallies{},
 		records: map[string]*record{}, creations: map[string]bool{}, vanished: map[string]bool{},
-		deletedUnread: map[string]proto.Zxid{}}
+		deletedUnread: map[string]proto.Zxid{}, deletesOutside: map[proto.Zxid]bool{}}
 	s.system, s.onACL = kinds.ACLs, noteACL
 	if err := s.read(ctx); err != nil {
 		return nil, err
@@ -117,7 +119,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	t := s.newTarget(s.records, kinds)
 	t.from, t.to, t.since, t.until = s.first, s.last, s.rangeFirst, s.rangeLast
 	t.changes, t.gaps, t.unmatched = s.changes, append(s.gaps, choice.gaps()...), choice.unmatched(q.Path)
-	t.notes = s.notes(ctx)
+	t.notes, t.deletesOutside = s.notes(ctx), s.deletesOutside
 	for key := range s.lost {
 		if kinds.deletions() && s.bereft[key.session] && s.znodes[key.path] == nil {
 			t.stillLost[key] = true
