@@ -192,3 +192,76 @@ func TestHiddenACLIsNoDifference(t *testing.T) {
 		try(t, addr, file, "diff --no-acl -", exitOK)
 	})
 }
+
+func TestARepeatedImportClosesNewZnodesOnAServerThatHidesItsList(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		from := isolatedShop(t, "/shop", "conf")
+		to := zktest.Start(t, zktest.WithSetting("4lw.commands.whitelist", "srvr")).Addr()
+		try(t, to, try(t, from, "", asShop+"export /shop", exitOK), asShop+"import -", exitOK)
+		try(t, from, "", asShop+"create /shop/db/token secret", exitOK)
+		try(t, to, try(t, from, "", asShop+"export /shop", exitOK), asShop+"import -f --prune -", exitOK, "1 created")
+		try(t, to, "", "get /shop/db/token", exitFailed, "Insufficient permission")
+	})
+}
+
+// A source that hid its list may not have had one.
+func TestPublicDataThatIsInPlaceStaysPublic(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		file := try(t, isolatedShop(t, "", "srvr"), "", asShop+"export /shop", exitOK, `"listed":true`)
+		addr := isolatedShop(t, "", "conf")
+		try(t, addr, file, asShop+"diff -", exitOK)
+		try(t, addr, file, asShop+"import -f -", exitOK, "0 ACLs set")
+	})
+}
+
+func TestARepeatedImportKeepsATopLevelCopyClosed(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "", "conf")
+		try(t, addr, "", asShop+"setAcl / world:anyone:r,auth::cdrwa", exitOK)
+		file := try(t, addr, "", asShop+"export /shop/db/readable", exitOK)
+		for _, command := range []string{"import - /top", "diff - /top", "import -f - /top"} {
+			try(t, addr, file, asShop+command, exitOK)
+			try(t, addr, "", "get /top", exitFailed, "Insufficient permission")
+		}
+	})
+}
+
+func TestOverwritingAnOpenZnodeNeverShowsClosedData(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "", "conf")
+		try(t, addr, "create /closed secret auth::cdrwa\ncreate /open old", asShop+"-stop-on-error", exitOK)
+		stranger := servertest.Connect(t, addr)
+		_, _, events, err := stranger.GetWatch(t.Context(), "/open")
+		if err != nil {
+			t.Fatal(err)
+		}
+		try(t, addr, "", asShop+"cp -f /closed /open", exitOK, "1 set, 1 ACLs set")
+		try(t, addr, "", asShop+"get /open", exitOK, "secret")
+		try(t, addr, "", "set /open x", exitFailed, "Insufficient permission")
+		if err := stranger.Sync(t.Context(), "/"); err != nil || len(events) > 0 {
+			t.Errorf("the stranger could still read the znode when its data changed: %v", err)
+		}
+	})
+}
+
+func TestACopyForeseesThatItsListedAncestorForbidsSetACL(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "/limited", "conf")
+		try(t, addr, `create /limited '' auth::crw
+			create -p /source/child
+			setAcl /source world:anyone:r`, asShop+"-stop-on-error", exitOK)
+		try(t, addr, "", asShop+"cp /source /limited/copy", exitFailed, "Nothing was written", "set ACLs")
+		try(t, addr, "", asShop+"ls /limited", exitOK, "[]")
+	})
+}
+
+func TestAnUnreadableZnodeIsNotKnownToBeSurplus(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "", "conf")
+		file := try(t, addr, "", "export /archive", exitOK)
+		try(t, addr, "", asShop+"create /archive/lock '' auth::cdrwa", exitOK)
+		try(t, addr, file, "diff -", 2, "Insufficient permission")
+		partial := strings.Replace(file, `"znodes"`, `"partial":true,"znodes"`, 1)
+		try(t, addr, partial, asShop+"import -f --prune -", exitFailed, "left out unreadable znodes")
+	})
+}

@@ -63,7 +63,7 @@ func Diff(ctx context.Context, site *Site, d *Dump, target string, withACL bool,
 		return err
 	}
 	return c.walkScope(ctx, Reading{}, line, func(n *Node, surplus bool) error {
-		if surplus && n.Stat.EphemeralOwner == 0 {
+		if surplus && n.Stat.EphemeralOwner == 0 && n.Denied == nil { // an unreadable znode may be ephemeral
 			return report(&Difference{Kind: Surplus, Path: n.Path})
 		}
 		return n.Denied

@@ -29,6 +29,7 @@ type Dump struct {
 	above     *protector // of the root
 	dependent Some       // public znodes that only a protector closes; unknown for a file
 	anyListed bool       // in a file
+	partial   bool       // the file says so
 
 	znodes   *spool.List[Znode] // by tree.ComparePaths, once it is finished
 	children []int32            // how many each of them has in the dump
@@ -89,6 +90,9 @@ func (d *Dump) Len() int { return d.znodes.Len() }
 
 // hasProtectors reports whether some znodes may be closed only by acl.subtrees.
 func (d *Dump) hasProtectors() bool { return d.dependent.Count > 0 || d.anyListed }
+
+// isPartial reports whether the dump lacks znodes that its author could not read.
+func (d *Dump) isPartial() bool { return d.partial || d.Unreadable.Count > 0 }
 
 // EachACL calls visit for each znode that has an ACL.
 func (d *Dump) EachACL(visit func(path string, list []zk.ACL)) error {

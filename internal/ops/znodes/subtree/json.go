@@ -20,6 +20,7 @@ import (
 //
 // If some znodes are closed only by acl.subtrees, the listed znodes have "listed":true, and "listedAncestor" has the
 // one above the root. Releases that cannot keep such znodes closed refuse these fields.
+// "partial":true says that unreadable znodes were left out.
 const jsonFormat = 1
 
 type jsonZnode struct {
@@ -39,12 +40,15 @@ type jsonACL struct {
 
 // WriteJSON writes d with one znode on each line, which suits diff. No call of w.Write splits a character.
 func (d *Dump) WriteJSON(w io.Writer) error {
-	ancestor := ""
+	fields := ""
 	if d.above != nil && d.hasProtectors() {
 		above := jsonZnode{Path: d.above.path, ACL: encodeACL(d.above.acl)}
-		ancestor = fmt.Sprintf(`"listedAncestor":%s,`, marshal(above))
+		fields = fmt.Sprintf(`"listedAncestor":%s,`, marshal(above))
 	}
-	_, err := fmt.Fprintf(w, `{"format":%d,"root":%s,%s"znodes":[`, jsonFormat, marshal(d.Root), ancestor)
+	if d.isPartial() {
+		fields += `"partial":true,`
+	}
+	_, err := fmt.Fprintf(w, `{"format":%d,"root":%s,%s"znodes":[`, jsonFormat, marshal(d.Root), fields)
 	if comma := ""; err == nil {
 		err = d.each(func(z *Znode, children int32) error {
 			z.Listed = z.Listed && d.hasProtectors()

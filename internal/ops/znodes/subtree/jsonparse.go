@@ -36,6 +36,8 @@ func (d *Dump) parseJSON(r io.Reader, nextEntry func()) (err error) {
 			err = dec.Decode(&d.Root)
 		case strings.EqualFold(name, "listedAncestor") && d.above == nil:
 			err = d.parseAncestor(dec)
+		case strings.EqualFold(name, "partial"):
+			err = dec.Decode(&d.partial)
 		case strings.EqualFold(name, "znodes") && !hasZnodes:
 			hasZnodes, err = true, d.parseZnodes(dec, nextEntry)
 		case format == 0:

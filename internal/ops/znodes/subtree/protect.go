@@ -89,11 +89,13 @@ func (c *comparison) chooseACL(ctx context.Context, s *slot) error {
 	if c.opt.NoACL {
 		return nil
 	}
-	if s.found == nil && s.depth == 1 && c.site.c.Chroot() == "" && !isOpen(s.parent.found.ACL) {
+	mayBeCopy := s.found == nil || s.want != nil && c.target != c.d.Root
+	if mayBeCopy && s.depth == 1 && c.site.c.Chroot() == "" && !isOpen(s.parent.found.ACL) {
 		if err := c.findStrictest(ctx); err != nil {
 			return err
 		}
-		if c.strictest.acl != nil && Reopens(c.strictest.acl, s.acl) {
+		newOrClosedBefore := s.found == nil || sameACL(s.found.ACL, c.strictest.acl)
+		if newOrClosedBefore && c.strictest.acl != nil && Reopens(c.strictest.acl, s.acl) {
 			s.acl, s.reason, s.model = c.strictest.acl, closedTop, c.strictest.path
 		}
 	}
@@ -157,7 +159,11 @@ func (c *comparison) keepProtected(ctx context.Context, s *slot) error {
 
 	if s.source != nil && (s.isNew() || s.want != nil) && isPublic(s.nextACL()) {
 		closedBefore := s.found != nil && sameACL(s.found.ACL, s.source.acl) // by an earlier copy
-		if !s.sheltered || closedBefore {
+		c.closedBefore = c.closedBefore || closedBefore
+		// That copy found no protector, so the target's closed znode may only be its work.
+		shelterInDoubt := listing.Hidden && c.closedBefore && s.isNew()
+		publicAlready := c.target == c.d.Root && !s.isNew() && !s.differs && isPublic(s.found.ACL)
+		if closedBefore || shelterInDoubt || !s.sheltered && !publicAlready {
 			s.acl, s.reason, s.model = s.source.acl, closedCopy, s.source.path
 		}
 	}
@@ -170,7 +176,7 @@ func (c *comparison) keepProtected(ctx context.Context, s *slot) error {
 	if !s.isNew() && c.opt.Policy == Keep {
 		after = s.found.ACL
 	}
-	// A closed ACL suggests that a znode is listed only if the ACL is not a copy from elsewhere.
+	// With a hidden list, a closed znode counts as listed, unless it may have got its ACL from a copy.
 	isCopy := s.isNew() || s.found.Denied != nil || tree.Contains(c.target, s.path) && c.target != c.d.Root
 	if listing.has(full, after) && !(listing.Hidden && isCopy) {
 		s.sheltered = !isPublic(after) && (s.isNew() || !isPublic(s.found.ACL)) // existing ACLs change last

@@ -16,6 +16,7 @@ type step struct {
 	Znode
 	Create, NewData, NewACL bool
 	HasACL                  []zk.ACL // of an existing znode whose counter is behind
+	Unreadable              []zk.ACL // see Copy.hideFirst; usually nil
 	Children                int32    // of a znode that is to be deleted
 }
 
@@ -88,6 +89,9 @@ func (p *Copy) create(ctx context.Context, s *slot) error {
 		p.children[parent.step]++
 	}
 	if parent.isNew() {
+		if !p.permits.allows(ctx, parent.acl, zk.PermCreate) { // it gets its final ACL later, past any listed ancestor
+			p.permits.need(ctx, zk.PermAdmin, parent.path)
+		}
 		return nil
 	}
 	if parent.found.Stat.EphemeralOwner != 0 {
@@ -119,6 +123,11 @@ func (p *Copy) update(ctx context.Context, s *slot, st *step) error {
 		p.permits.need(ctx, zk.PermAdmin, s.path)
 	}
 	st.Seen, st.Counter = s.found.Versions(), max(0, st.Counter-Counter(s.found.Stat))
+	if st.NewData && st.NewACL && isPublic(s.found.ACL) && !isPublic(st.ACL) {
+		st.Unreadable = withoutPublicRead(s.found.ACL, st.ACL)
+		st.Seen.ACL++
+		p.hides = true
+	}
 	if ephemeral {
 		st.Counter = 0
 	} else if st.Counter > 0 {

@@ -53,6 +53,8 @@ func checkPrune(site *Site, d *Dump, target string) error {
 	switch {
 	case d.zkui:
 		return errors.New("cannot prune with a zkui file, which cannot show that it is complete: use a JSON export")
+	case d.isPartial():
+		return errors.New("cannot prune with an export that left out unreadable znodes: export with a login that reads all")
 	case site.full(target) == "/":
 		return errors.New("cannot prune the server's root: name an application's subtree, or use a chroot")
 	case d.Len() == 0:
@@ -99,7 +101,7 @@ func (p *Copy) findSurplus(ctx context.Context, c *comparison, line progress.Rep
 				p.spared.Add(a.path)
 			}
 			above = nil
-		case n.Stat.EphemeralOwner == 0 && surplus:
+		case n.Stat.EphemeralOwner == 0 && surplus && n.Denied == nil: // an unreadable znode may be ephemeral
 			above = append(above, place{n.Path, len(p.isSpared)})
 			p.isSpared = append(p.isSpared, false)
 			p.Surplus.Add(n.Path)

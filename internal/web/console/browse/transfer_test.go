@@ -66,7 +66,7 @@ func TestExportAndImport(t *testing.T) {
 		s.Must(s.ZK.Create(t.Context(), "/配置/e", nil, zk.OpenACL, zk.Ephemeral))
 		const route = "/api/v1/export?path=%2F%E9%85%8D%E7%BD%AE"
 		s.Get(route).Want(http.StatusForbidden)
-		part := s.Get(route+"&skipUnreadable=true").Want(http.StatusOK, `"/配置"`)
+		part := s.Get(route+"&skipUnreadable=true").Want(http.StatusOK, `"/配置"`, `"partial":true`)
 		if warnings := strings.Join(part.Header.Values("X-Warning"), "; "); strings.Contains(part.Body, "/b") || !strings.Contains(warnings, "may not read") {
 			t.Errorf("the readable part has the warnings %q: %s", warnings, part.Body)
 		}
