@@ -6,17 +6,18 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"net"
 	"os"
 	"sync"
 	"time"
+
+	"paddock/internal/security/tlsqueue"
 )
 
 // records is the net.Conn beneath a tls.Conn. During the handshake it uses the
 // socket. Afterwards it reads and writes only memory, so no call of the tls.Conn
 // blocks.
 type records struct {
-	net.Conn
+	*tlsqueue.Conn
 	established bool // set before a second goroutine uses the connection
 
 	// Owned by the reader.

@@ -6,10 +6,11 @@ import (
 	"bytes"
 	"crypto/tls"
 	"errors"
-	"net"
 	"strings"
 	"sync"
 	"time"
+
+	"paddock/internal/security/tlsqueue"
 )
 
 // secured is a transport that encrypts what it writes. Its Receive is that of the
@@ -30,7 +31,8 @@ type secured struct {
 
 // newSecured performs the server's handshake, of which first has arrived. It tells count how many bytes the
 // handshake's buffers take.
-func newSecured(plain transport, tcp net.Conn, first []byte, config *tls.Config, count func(int)) (*secured, error) {
+func newSecured(plain transport, tcp *tlsqueue.Conn, first []byte, config *tls.Config,
+	count func(int)) (*secured, error) {
 	s := &secured{transport: plain, records: records{Conn: tcp, in: first, count: count}}
 	s.records.arrived(first)
 	s.tls = tls.Server(&s.records, config)

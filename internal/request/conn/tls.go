@@ -59,10 +59,16 @@ func (c *conn) startTLS(opt *TLS, counts *Counts, deadline time.Time) error {
 	allowed := time.Until(deadline)
 	if opt.Timeout > 0 && opt.Timeout < allowed {
 		allowed = opt.Timeout
-		c.setDeadline(time.Now().Add(allowed))
-		defer c.setDeadline(deadline)
 	}
-	s, err := newSecured(c.transport, c.tcp, c.in.partial, opt.Config, c.countHandshake)
+	handshakeEnds := time.Now().Add(allowed)
+	c.setDeadline(handshakeEnds)
+	queued := opt.queue.Wrap(c.tcp)
+	queued.Waited = func(wait time.Duration) { // the peer is not to blame for that time
+		handshakeEnds, deadline = handshakeEnds.Add(wait), deadline.Add(wait)
+		c.setDeadline(handshakeEnds)
+	}
+	s, err := newSecured(c.transport, queued, c.in.partial, opt.Config, c.countHandshake)
+	c.setDeadline(deadline)
 	if c.in.partial = nil; err != nil {
 		counts.Failed.Add(1)
 		c.client.RecordRefusal(usage.FailedLogin, usage.HandshakeFailed) // err may name the certificate's subject

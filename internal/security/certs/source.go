@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"paddock/internal/security/tlsconf"
+	"paddock/internal/security/tlsqueue"
 )
 
 // checkTimeout bounds each request that a handshake makes: to DNS, to an OCSP responder, or for a revocation list.
@@ -92,6 +93,10 @@ func (s *Source) Close() {
 func (s *Source) Server() *tls.Config {
 	shared := s.template.Clone()
 	shared.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		yield, err := tlsqueue.Begin(hello)
+		if err != nil {
+			return nil, err
+		}
 		st, c := s.stores.Load(), shared.Clone()
 		ctx, peer := hello.Context(), hello.Conn.RemoteAddr()
 		c.Certificates, c.ClientCAs = st.server.serverCertificates(time.Now()), st.client.trust.names
@@ -106,6 +111,7 @@ func (s *Source) Server() *tls.Config {
 			if len(sent) == 0 && c.ClientAuth != tls.RequireAnyClientCert {
 				return nil
 			}
+			yield()                                        // the checks can wait for DNS, OCSP or a CRL
 			host, _, _ := net.SplitHostPort(peer.String()) // no certificate is valid for ""
 			return s.verifyPeer(ctx, sent, asClient, host)
 		}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/security/tlsqueue"
 	"paddock/internal/server/access"
 	"paddock/internal/web/httpport"
 )
@@ -27,15 +28,16 @@ func (s *Server) secure() (func(net.Listener) net.Listener, error) {
 	}
 	return func(ln net.Listener) net.Listener {
 		if set.ForceHTTPS {
-			return tls.NewListener(ln, stores.Certs.Server())
+			return tlsqueue.NewListener(ln, stores.Certs.Server())
 		}
-		return unifiedListener{ln, stores.Certs.Server(), &s.zk.Meters().Admin.Insecure}
+		return unifiedListener{ln, stores.Certs.Server(), new(tlsqueue.Queue), &s.zk.Meters().Admin.Insecure}
 	}, nil
 }
 
 type unifiedListener struct {
 	net.Listener
 	config *tls.Config
+	queue  *tlsqueue.Queue
 	plain  *atomic.Int64 // counts the connections without TLS
 }
 
@@ -63,7 +65,7 @@ func (c *unifiedConn) Read(b []byte) (int, error) {
 		}
 		const handshakeRecord = 0x16
 		if c.stream = (bufferedConn{c.Conn, in}); first[0] == handshakeRecord {
-			c.stream = tls.Server(c.stream, c.port.config)
+			c.stream = tls.Server(c.port.queue.Wrap(c.stream), c.port.config)
 		} else {
 			c.port.plain.Add(1)
 		}
@@ -82,6 +84,8 @@ type bufferedConn struct {
 }
 
 func (c bufferedConn) Read(b []byte) (int, error) { return c.in.Read(b) }
+
+func (c bufferedConn) NetConn() net.Conn { return c.Conn }
 
 // tlsOf is r.TLS, also on a unified port.
 func tlsOf(r *http.Request) *tls.ConnectionState {

@@ -21,6 +21,7 @@ import (
 
 	"paddock/internal/config"
 	"paddock/internal/config/credentials"
+	"paddock/internal/security/tlsqueue"
 	"paddock/internal/server/admin"
 	"paddock/internal/web/httpport"
 )
@@ -73,7 +74,7 @@ func startOn(listen httpport.ListenFunc, cfg *config.Config, source *admin.Admin
 func (e *Exporter) serve(addr string, secure *tls.Config) (net.Addr, error) {
 	opt, scheme := e.options, "http"
 	if opt.Addr = addr; secure != nil {
-		opt.Secure, scheme = func(l net.Listener) net.Listener { return tls.NewListener(l, secure) }, "https"
+		opt.Secure, scheme = func(l net.Listener) net.Listener { return tlsqueue.NewListener(l, secure) }, "https"
 	}
 	p, err := httpport.Open(opt)
 	if err != nil {

@@ -89,6 +89,9 @@ func socketOf(c net.Conn) *socket {
 	}
 }
 
+// NetConn lets the layers above check whether the peer has left.
+func (s *socket) NetConn() net.Conn { return s.duplex }
+
 func (s *socket) touch() { s.active.Store(s.owner.clock.Add(1)) }
 
 func (s *socket) Write(b []byte) (int, error) {
