@@ -22,8 +22,8 @@ const (
 type Option func(*options)
 
 type options struct {
-	timeout    time.Duration // the requested session timeout
-	dial       Dialer
+	timeout    time.Duration                 // the requested session timeout
+	dial       Dialer                        // nil: see Client.dialer
 	tls        func(host string) *tls.Config // nil for plain text
 	sasl       Mechanism                     // or nil
 	digests    []digest
@@ -47,7 +47,6 @@ func defaults() options {
 	return options{
 		timeout:   DefaultSessionTimeout,
 		lookupSRV: lookupSRV,
-		dial:      dialAny,
 		log:       slog.New(slog.DiscardHandler),
 		maxReply:  DefaultMaxReply,
 	}

@@ -40,9 +40,13 @@ func (c *Client) seekReadWrite(ctx context.Context, leave context.CancelCauseFun
 }
 
 func (c *Client) takesWrites(ctx context.Context, server string) bool {
+	dial, err := c.dialer(ctx, server)
+	if err != nil {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	conn, err := c.opts.connect(ctx, server)
+	conn, err := c.opts.connect(ctx, dial, server)
 	if err != nil {
 		return false
 	}

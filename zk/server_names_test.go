@@ -3,10 +3,12 @@
 package zk_test
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/test/testdns"
 	"paddock/zk"
@@ -36,6 +38,21 @@ func TestNameOfSeveralServers(t *testing.T) {
 	}()
 	useDNS(t, testdns.A("127.0.0.2", "127.0.0.1"))
 	c, err := zk.Connect(testContext(t), "servers.test.:"+port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Close()
+}
+
+// With 150 servers, an attempt has 200 ms. The lookup must not use them up.
+func TestSlowNameServer(t *testing.T) {
+	_, port, _ := net.SplitHostPort(serverAddr(t))
+	useDNS(t, testdns.Slow(testdns.A("127.0.0.1"), 300*time.Millisecond))
+	var servers []string
+	for i := range 150 {
+		servers = append(servers, fmt.Sprintf("zk%d.test.:%s", i, port))
+	}
+	c, err := zk.Connect(testContext(t), strings.Join(servers, ","), zk.WithSessionTimeout(30*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"paddock/internal/sys/sock"
@@ -152,23 +151,22 @@ func checkPort(port string) error {
 	return nil
 }
 
-// firstDial is the time limit for the random address that dialAny tries first.
-const firstDial = 300 * time.Millisecond
-
-// dialAny connects to server. If the name has several addresses, it tries a
-// random one first. They may be different servers, and the resolver's first may
-// accept connections without serving them. For localhost, IPv4 always comes first.
-func dialAny(ctx context.Context, server string) (net.Conn, error) {
-	var d net.Dialer
-	if host, port, err := net.SplitHostPort(server); err == nil && !sock.IsLocalhost(host) {
-		if addrs, _ := net.DefaultResolver.LookupHost(ctx, host); len(addrs) > 1 {
-			first, cancel := context.WithTimeout(ctx, firstDial)
-			conn, err := d.DialContext(first, "tcp", net.JoinHostPort(addrs[rand.N(len(addrs))], port))
-			cancel()
-			if err == nil {
-				return conn, nil
-			}
-		}
+// dialer returns the Dialer for one attempt. It looks up the server's name first, so that a slow name server does not
+// use up the attempt's time. The lookup ends with the session at the latest.
+func (c *Client) dialer(ctx context.Context, server string) (Dialer, error) {
+	if c.opts.dial != nil {
+		return c.opts.dial, nil
 	}
-	return sock.Dial(ctx, "tcp", server)
+	if left, expires := c.untilExpiry(); expires {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, left)
+		defer cancel()
+	}
+	r, err := sock.Resolve(ctx, server)
+	if err != nil {
+		return nil, err
+	}
+	// The addresses may be different servers, and the resolver's first may accept connections without serving them.
+	rand.Shuffle(len(r.Addrs), func(i, j int) { r.Addrs[i], r.Addrs[j] = r.Addrs[j], r.Addrs[i] })
+	return func(ctx context.Context, _ string) (net.Conn, error) { return r.Dial(ctx) }, nil
 }

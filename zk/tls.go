@@ -32,8 +32,8 @@ func WithTLSFunc(config func(host string) *tls.Config) Option {
 }
 
 // connect dials server and completes the TLS handshake, if there is one.
-func (o *options) connect(ctx context.Context, server string) (net.Conn, error) {
-	conn, err := o.dial(ctx, server)
+func (o *options) connect(ctx context.Context, dial Dialer, server string) (net.Conn, error) {
+	conn, err := dial(ctx, server)
 	if err != nil || o.tls == nil {
 		return conn, err
 	}

@@ -16,6 +16,7 @@ import (
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/sys/sock"
 	"paddock/zk"
 )
 
@@ -45,7 +46,7 @@ func listsPlainServer(ctx context.Context, servers string) bool {
 // ownAddrs resolves a connect string, and returns the IP:PORT of each entry that is on this host.
 func ownAddrs(ctx context.Context, servers string) []string {
 	entries, _, _ := zk.LookupServers(ctx, servers) // an invalid string lists nothing
-	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
+	ctx, cancel := context.WithTimeout(ctx, sock.LookupTime)
 	defer cancel()
 	own := make([][]string, len(entries))
 	words.InParallel(len(entries), func(i int) {

@@ -12,6 +12,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 )
 
 const typeA, typeSRV = 1, 33
@@ -42,6 +43,14 @@ func SRV(targets ...string) *net.Resolver {
 		records = append(records, append(r, 0))
 	}
 	return resolver(zone{typeSRV: records, typeA: {{127, 0, 0, 1}}})
+}
+
+// Slow returns r with a delay before each query, as when the first name server is down.
+func Slow(r *net.Resolver, delay time.Duration) *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
+		time.Sleep(delay)
+		return r.Dial(ctx, network, addr)
+	}}
 }
 
 func resolver(z zone) *net.Resolver {

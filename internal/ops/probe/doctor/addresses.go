@@ -246,9 +246,13 @@ func (e *exam) reportsDown(m quorum.Member) bool {
 
 // probe connects to addr and sends nothing.
 func (e *exam) probe(addr string) error {
+	plain, err := words.Client{Dial: e.dial}.Resolve(e.ctx, addr)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
 	defer cancel()
-	c, err := e.dial(ctx, "tcp", addr)
+	c, err := plain.Connect(ctx, addr)
 	if err == nil {
 		c.Close()
 	}

@@ -35,11 +35,14 @@ func (e *exam) askAll(servers []*server) {
 // askServer fills s.live. It changes nothing else, so several calls may run at once.
 func (e *exam) askServer(s *server) {
 	s.failed = map[string]error{}
-	client := e.Client
+	client, err := e.Client.Resolve(e.ctx, s.addr)
+	if err != nil {
+		s.client, s.failed["srvr"] = client, err
+		return
+	}
 	if s.ownAddr {
 		client.TLS = dial.LocalTLS(client.TLS, s.cfg)
 	}
-	var err error
 	s.Srvr, err = client.SrvrWithRetry(e.ctx, s.addr)
 	s.client, s.atLimit = client.AvoidLimit(e.ctx, s.addr, err)
 	if s.atLimit {

@@ -22,7 +22,6 @@ import (
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/memlimit"
-	"paddock/internal/sys/sock"
 	"paddock/internal/sys/vfs"
 )
 
@@ -82,9 +81,6 @@ type server struct {
 
 // Examine runs the checks. It fails only if opt is invalid or ctx ends.
 func Examine(ctx context.Context, opt Options) (*Report, error) {
-	if opt.Dial == nil {
-		opt.Dial = sock.Dial
-	}
 	return examine(ctx, opt, machine{
 		vfs.OS, time.Now, opt.Dial, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
 		net.InterfaceAddrs, memlimit.Available})

@@ -21,6 +21,7 @@ import (
 	"paddock/internal/container/image"
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/words"
+	"paddock/internal/sys/sock"
 )
 
 // findServers fills e.servers and asks them. If only one is named, it adds the other members.
@@ -169,7 +170,7 @@ func (e *exam) resolve(host string) []netip.Addr {
 	}
 	ips, known := e.hosts[host]
 	if !known && host != "" {
-		ctx, cancel := context.WithTimeout(e.ctx, e.Timeout)
+		ctx, cancel := context.WithTimeout(e.ctx, sock.LookupTime)
 		defer cancel()
 		found, _ := e.lookup(ctx, "ip", host)
 		for _, ip := range found {

@@ -104,6 +104,10 @@ func unknown(id, reason string) words.Status {
 // askConfOrZnode is a source that needs no whitelist entry. A session ID begins with the low byte of
 // its server's ID, so a server with an ID above 255 needs conf.
 func askConfOrZnode(ctx context.Context, c words.Client, addr string) (string, *quorum.Config, error) {
+	c, err := c.Resolve(ctx, addr)
+	if err != nil {
+		return "", nil, err
+	}
 	id, config, err := askConf(ctx, c, addr)
 	if !words.Refused(err) {
 		return id, config, err

@@ -65,6 +65,10 @@ func (c Client) Ask(ctx context.Context, addr, word string) (string, error) {
 
 // Send is like Ask, but also returns the response of a server that declines the word.
 func (c Client) Send(ctx context.Context, addr, word string) (string, error) {
+	c, err := c.Resolve(ctx, addr)
+	if err != nil {
+		return "", err
+	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	conn, err := c.Connect(ctx, addr)
@@ -96,6 +100,20 @@ func (c Client) Send(ctx context.Context, addr, word string) (string, error) {
 	default:
 		return text, nil
 	}
+}
+
+// Resolve looks up the name in addr, and returns a Client that needs no lookup for it, and reaches no other address.
+// Timeout does not apply, so a slow name server does not make a server look down.
+func (c Client) Resolve(ctx context.Context, addr string) (Client, error) {
+	if c.Dial != nil {
+		return c, nil
+	}
+	r, err := sock.Resolve(ctx, addr)
+	if err != nil {
+		return c, err
+	}
+	c.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return r.Dial(ctx) }
+	return c, nil
 }
 
 // Connect opens a connection, and completes the handshake of TLS. Only ctx limits its time.
