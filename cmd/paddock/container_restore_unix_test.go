@@ -159,6 +159,7 @@ func TestRestoreAtFirstStartEndsSessions(t *testing.T) {
 
 func TestRefusedContainerLeavesNoSettings(t *testing.T) {
 	p := newPods(t, 1)
+	p.stay = true
 	p.env = []string{"ZOO_CFG_acl_subtrees=/a#b"}
 	cmd := p.command(1)
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 {
