@@ -35,9 +35,13 @@ func (e *exam) checkDataMode(s *server, src *storage.Source, v tree.View) {
 	for _, dir := range slices.Compact([]string{s.cfg.DataDir, s.cfg.DataLogDir}) {
 		dirs = append(dirs, shellQuote(vfs.Abs(dir)))
 	}
+	advice := "Add backup users to the server's group. Then, as the server's user, run: find " +
+		strings.Join(dirs, " ") + " -type f \\( -name 'log.*' -o -name 'snapshot.*' \\) -exec chmod o-r {} +"
+	if s.container != nil {
+		advice = s.withCaveat(advice)
+	}
 	e.find(warning, "disk", s, "any local user can read closed znodes from the data files, such as %s", files[i].Path).
-		advise("Add backup users to the server's group. Then, as the server's user, run: find " +
-			strings.Join(dirs, " ") + " -type f \\( -name 'log.*' -o -name 'snapshot.*' \\) -exec chmod o-r {} +")
+		advise(advice)
 }
 
 // anyoneReads reports whether the modes of a file and its directories let every user read it.
