@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/ops/znodes/stranded"
 	"paddock/zk"
 )
 
@@ -22,6 +23,7 @@ const (
 
 	idleTime    = 2 * time.Minute // after which an unused session with a caller's credentials closes
 	connectTime = 5 * time.Second // that a call waits for a connection; an election takes less
+	endTime     = time.Hour       // that the console tries to end an abandoned session
 )
 
 // A Pool holds the console's ZooKeeper sessions, and limits their number. Use NewPool.
@@ -117,15 +119,27 @@ func (s *Session) run(ctx context.Context) {
 	s.client, s.err = login.Dial(ctx)
 	close(s.ready)
 	if s.err == nil {
+		s.pool.running.Go(func() { stranded.Watch(s.client) })
 		select {
 		case <-ctx.Done():
 		case <-s.client.Done():
 		}
-		s.client.Close()
+		err := s.client.Close()
+		if err != nil || s.client.State() == zk.Expired {
+			s.pool.running.Go(s.endOnServers)
+		}
 	}
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	s.pool.remove(s)
+}
+
+// endOnServers ends a session that was given up during an outage. Servers that return would otherwise keep its
+// ephemeral znodes for another session timeout.
+func (s *Session) endOnServers() {
+	ctx, cancel := context.WithTimeout(s.pool.ctx, endTime)
+	defer cancel()
+	s.client.EndSession(ctx) // after a failure, the servers expire the session
 }
 
 // common reports whether s serves those who have no credentials. It never closes for being idle,

@@ -3,6 +3,7 @@
 package gateway
 
 import (
+	"encoding/json"
 	"math"
 
 	"paddock/internal/ops/znodes/znode"
@@ -27,7 +28,10 @@ func (g *Gateway) setACL(c *api.Call) error {
 	if err != nil {
 		return err
 	}
-	var in struct{ ACL []api.ACLEntry }
+	var in struct {
+		ACL        []api.ACLEntry
+		Path, Stat json.RawMessage // unused, but the response to GET has them
+	}
 	if err := c.Decode(&in); err != nil {
 		return err
 	}

@@ -249,6 +249,9 @@ func TestACLs(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		c, _, _ := start(t)
 		c.Get("/acls/v1/app").Want(200, `"acl":[{"id":"anyone","perms":"cdrwa","scheme":"world"}]`)
+		var read op
+		c.Get("/acls/v1/").Into(&read)
+		c.Do("PUT", "/acls/v1/", read).Want(200)
 		list := op{"acl": []op{{"scheme": "auth", "perms": "cdrwa"}, {"scheme": "world", "id": "anyone", "perms": "r"}}}
 		c.Do("PUT", "/acls/v1/app", list).Want(400, "InvalidACL")
 		c.As(ann).Do("PUT", "/acls/v1/app?version=1", list).Want(412)

@@ -4,6 +4,7 @@ package gateway
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/xml"
 	"fmt"
@@ -103,13 +104,19 @@ func (g *Gateway) prolongSession(c *api.Call) error {
 	if err != nil {
 		return err
 	}
-	if s != nil { // a holder of a lock must not hear "alive" from a console that is cut off
-		if _, err := s.Client(c.Context()); err != nil {
-			return err
-		}
+	notFound := api.Errorf(http.StatusNotFound, noSession, "%s not found", id)
+	if s == nil || !g.prolong(s) { // a heartbeat also counts during an outage
+		return notFound
 	}
-	if s == nil || !g.prolong(s) {
-		return api.Errorf(http.StatusNotFound, noSession, "%s not found", id)
+	// A holder of a lock must not get 200 from a console that is cut off. The wait must end before the timer fires.
+	ctx, cancel := context.WithTimeout(c.Context(), s.expire/2)
+	defer cancel()
+	_, err = s.Client(ctx)
+	if s.Ended() || !g.prolong(s) { // the caller may count its next interval from the response
+		return notFound
+	}
+	if err != nil {
+		return err
 	}
 	c.Send(http.StatusOK, asJSON, nil)
 	return nil
