@@ -49,7 +49,7 @@ func (b *Barrier) Wait(ctx context.Context) error {
 	var first, stat zk.Stat
 	var watch <-chan zk.Event
 	defer func() { b.c.CancelWatch(b.path, watch) }()
-	return retry(ctx, func() (err error) {
+	return Retry(ctx, func() (err error) {
 		// This server may lag behind the one that set the barrier.
 		if err := ignore(b.c.Sync(ctx, b.path), zk.ErrNotReadOnly); err != nil {
 			return err
@@ -127,7 +127,7 @@ func (b *DoubleBarrier) Enter(ctx context.Context) error {
 // watchReady reports whether the barrier is open. It first closes a barrier whose
 // members have all died inside.
 func (b *DoubleBarrier) watchReady(ctx context.Context) (open bool, watch <-chan zk.Event, err error) {
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		if err := b.c.Sync(ctx, b.path); err != nil {
 			return err
 		}

@@ -32,6 +32,8 @@ type change struct {
 	op        zk.Op
 	size      int  // of op's data
 	versioned bool // op fails if it has been applied before
+
+	target identity // of the znode that op is meant for, if it was read
 }
 
 // receipts apply changes exactly once, even if replies are lost. The transaction of a change
@@ -80,7 +82,13 @@ func (r *receipts) commitWith(ctx context.Context, ch change) (refused bool, err
 	ops = append(ops, op)
 	unknown := false // whether a failed attempt may have been applied
 	size := sizeCheck{size: ch.size}
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
+		if unknown { // the znode may have been replaced during the outage
+			err := ch.target.verify(ctx, r.c)
+			if ignore(err, zk.ErrNoAuth) != nil {
+				return err
+			}
+		}
 		results, err := r.c.Multi(ctx, ops...)
 		if transient(err) || ctx.Err() != nil {
 			unknown = true
@@ -105,7 +113,16 @@ func (r *receipts) commitWith(ctx context.Context, ch change) (refused bool, err
 func (r *receipts) commitWithout(ctx context.Context, ch change) error {
 	var lost error // of an attempt that may have been applied
 	size := sizeCheck{size: ch.size}
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
+		if lost != nil {
+			err := ch.target.verify(ctx, r.c)
+			if errors.Is(err, zk.ErrNoNode) {
+				return r.unknownOutcome(lost)
+			}
+			if ignore(err, zk.ErrNoAuth) != nil {
+				return err
+			}
+		}
 		results, err := r.c.Multi(ctx, ch.op)
 		if transient(err) && !errors.Is(err, zk.ErrNotReadOnly) && !errors.Is(err, zk.ErrThrottled) {
 			if lost = err; ch.versioned {
@@ -114,9 +131,13 @@ func (r *receipts) commitWithout(ctx context.Context, ch change) error {
 		} else if err == nil || lost == nil || len(results) == 0 {
 			return err
 		}
-		return fmt.Errorf("%w: cannot create a receipt znode under %s to verify the write: %v",
-			ErrUnknownOutcome, r.path, lost)
+		return r.unknownOutcome(lost)
 	})
+}
+
+func (r *receipts) unknownOutcome(lost error) error {
+	return fmt.Errorf("%w: cannot create a receipt znode under %s to verify the write: %v",
+		ErrUnknownOutcome, r.path, lost)
 }
 
 // forbidden reports whether err means that a directory has no room for an ephemeral znode
@@ -157,16 +178,30 @@ func (s *sizeCheck) check(err error) error {
 
 // removeOwn deletes a znode whose name others may use next, if own accepts it. It
 // applies changes in the same transaction, and reports whether it found the znode.
+// Only the first change may have a target.
 func (b base) removeOwn(ctx context.Context, path string, own func([]byte, zk.Stat) bool, changes ...change) (found bool, err error) {
 	var ops []zk.Op
 	var size sizeCheck
 	for _, ch := range changes {
 		ops, size.size = append(ops, ch.op), size.size+ch.size
 	}
-	err = retry(ctx, func() error {
-		data, stat, err := b.latest(ctx, path)
+	var target identity
+	if len(changes) > 0 {
+		target = changes[0].target
+	}
+	err = Retry(ctx, func() error {
+		err := b.c.Sync(ctx, path)
+		if err != nil {
+			return err
+		}
+		awaitCheck := target.startCheck(ctx, b.c)
+		data, stat, err := b.c.Get(ctx, path)
+		targetErr := awaitCheck()
 		if err != nil || !own(data, stat) {
 			return ignore(err, zk.ErrNoNode)
+		}
+		if targetErr != nil {
+			return targetErr
 		}
 		found = true
 		_, err = b.c.Multi(ctx, append(ops, zk.DeleteOp(path, zk.AnyVersion))...)

@@ -58,7 +58,7 @@ func (b base) awaitTurn(ctx context.Context, path string, wait bool) (grant, err
 	for {
 		var names []string
 		var stat zk.Stat
-		err := retry(ctx, func() (err error) {
+		err := Retry(ctx, func() (err error) {
 			names, stat, err = b.c.ChildrenWithStat(ctx, b.path)
 			return ignore(err, zk.ErrNoNode)
 		})

@@ -73,14 +73,30 @@ func (b base) curatorLeases(ctx context.Context) ([]Node, error) {
 
 // readChildren reads the named children, and omits those that are gone.
 func (b base) readChildren(ctx context.Context, names []string) (nodes []Node, err error) {
-	for _, name := range names {
-		n := Node{Path: b.child(name)}
-		err := retry(ctx, func() (err error) {
-			n.Data, n.Stat, err = b.c.Get(ctx, n.Path)
+	for window := range slices.Chunk(names, readWindow) {
+		var read []Node
+		err := Retry(ctx, func() (err error) {
+			read, err = b.readTogether(ctx, window)
 			return err
 		})
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, read...)
+	}
+	return nodes, nil
+}
+
+// readTogether is one attempt of readChildren, in a single round trip.
+func (b base) readTogether(ctx context.Context, names []string) (nodes []Node, err error) {
+	futures := make([]*zk.Future[zk.OpResult], len(names))
+	for i, name := range names {
+		futures[i] = b.c.Async(ctx, zk.GetOp(b.child(name)))
+	}
+	for i, name := range names {
+		r, err := futures[i].Wait()
 		if err == nil {
-			nodes = append(nodes, n)
+			nodes = append(nodes, Node{b.child(name), r.Data, r.Stat})
 		} else if !errors.Is(err, zk.ErrNoNode) {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"paddock/zk"
@@ -49,10 +50,16 @@ func (c *Counter) Get(ctx context.Context) (int64, error) {
 	return c.format.decode(data)
 }
 
-// Set sets the counter to n.
+// Set sets the counter to n. It replaces malformed data, unless that is a valid counter in
+// another format, which other programs may depend on.
 func (c *Counter) Set(ctx context.Context, n int64) error {
-	_, err := c.update(ctx, func(int64) (int64, error) { return n, nil })
-	return err
+	return c.value.update(ctx, false, func(old []byte) ([]byte, error) {
+		_, err := c.format.decode(old)
+		if err != nil && isNumber(old) {
+			return nil, err
+		}
+		return c.format.encode(n)
+	})
 }
 
 // Add adds delta, which may be negative, and returns the new value. It returns
@@ -78,7 +85,7 @@ func (c *Counter) CompareAndSwap(ctx context.Context, old, n int64) (bool, error
 }
 
 func (c *Counter) update(ctx context.Context, f func(int64) (int64, error)) (n int64, err error) {
-	err = c.value.Update(ctx, func(data []byte) ([]byte, error) {
+	err = c.value.update(ctx, false, func(data []byte) ([]byte, error) {
 		old, err := c.format.decode(data)
 		if err != nil {
 			return nil, err
@@ -102,6 +109,14 @@ const (
 	binary32 numberFormat = "an integer of 4 bytes"
 	decimal  numberFormat = "a decimal integer"
 )
+
+// isNumber reports whether data is valid in any format.
+func isNumber(data []byte) bool {
+	return slices.ContainsFunc([]numberFormat{binary64, binary32, decimal}, func(f numberFormat) bool {
+		_, err := f.decode(data)
+		return err == nil
+	})
+}
 
 func (f numberFormat) encode(n int64) ([]byte, error) {
 	switch {

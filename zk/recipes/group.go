@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,8 @@ type Member struct {
 }
 
 const partySuffix = "__party__"
+
+var partyName = regexp.MustCompile(`^[0-9a-f]{32}` + partySuffix + `$`)
 
 // JoinGroup makes m a member of the group at path until the returned node is closed. It
 // blocks as [KeepEphemeral] does, and the member rejoins automatically after its session
@@ -53,7 +56,8 @@ func JoinGroup(ctx context.Context, conn *Connector, path string, m Member, opts
 //
 // If onChange is not nil, it is called with present set to true for each initial member
 // and whenever a member joins or changes, and with present set to false when one leaves.
-// See [WatchNode] for the scope of ctx and the restrictions on onChange.
+// See [WatchNode] for the scope of ctx and the restrictions on onChange. The first calls
+// come before WatchGroup returns, so onChange must not use the returned Group.
 func WatchGroup(ctx context.Context, conn *Connector, path string, onChange func(m Member, present bool),
 	opts ...Option,
 ) (*Group, error) {
@@ -88,16 +92,20 @@ func (g *Group) Members() []Member {
 	return members
 }
 
-// Err is like [Cache.Err]. In the [Kazoo] layout it also returns [ErrMalformed] while the
-// path contains only members that use the [Curator] layout.
+// Err is like [Cache.Err]. It also returns [ErrMalformed] while the path contains only
+// members that use the other [Layout].
 func (g *Group) Err() error {
-	if err := g.cache.Err(); err != nil || g.layout != Kazoo || len(g.Members()) > 0 {
+	if err := g.cache.Err(); err != nil || len(g.Members()) > 0 {
 		return err
+	}
+	own, other := "Curator", "Kazoo"
+	if g.layout == Kazoo {
+		own, other = other, own
 	}
 	for _, n := range g.cache.Nodes() {
 		if _, member := g.layout.member(&n); !member && n.Stat.EphemeralOwner != 0 {
-			return fmt.Errorf("%w: %s is not a group member in the Kazoo layout: "+
-				"use the Curator layout for this group", ErrMalformed, n.Path)
+			return fmt.Errorf("%w: %s is not a group member in the %s layout: use the %s layout for this group",
+				ErrMalformed, n.Path, own, other)
 		}
 	}
 	return nil
@@ -118,7 +126,7 @@ func (l Layout) member(n *Node) (Member, bool) {
 	if l == Kazoo {
 		return Member{ID: string(n.Data)}, strings.HasSuffix(name, partySuffix)
 	}
-	return Member{name, n.Data}, true
+	return Member{name, n.Data}, !partyName.MatchString(name)
 }
 
 // checkNames refuses names that would lead to another level of the tree.

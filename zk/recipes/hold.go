@@ -27,7 +27,7 @@ type Hold struct {
 // Context returns a context that is canceled when the Hold is released or can no longer
 // be guaranteed. If contact with the ensemble is lost, it is canceled before the session
 // can expire, and therefore before another caller takes over; see [zk.Client.Lease]. It
-// survives a quick reconnect.
+// survives a quick reconnect, and the end of the context that was passed to Acquire.
 //
 // [context.Cause] returns [zk.ErrLeaseExpired], [ErrLost], the error that stopped the
 // client, or context.Canceled after Release.
@@ -39,7 +39,8 @@ func (h *Hold) Context() context.Context { return h.ctx }
 //
 // A process can pause after checking [Hold.Context] and resume after losing the Hold. To
 // be safe, send the token with each write to the protected resource, and have the
-// resource reject any token lower than the highest it has seen.
+// resource reject any token lower than the highest it has seen. That rule suits only
+// exclusive holders: it would reject valid readers, and valid holders of a semaphore.
 func (h *Hold) Fence() int64 { return h.grants[len(h.grants)-1].fence }
 
 // Checks returns operations that make a [zk.Client.Multi] fail with [zk.ErrNoNode] once
@@ -47,8 +48,12 @@ func (h *Hold) Fence() int64 { return h.grants[len(h.grants)-1].fence }
 // while the caller is still the holder. For external resources, use [Hold.Fence].
 func (h *Hold) Checks() []zk.Op {
 	ops := make([]zk.Op, len(h.grants))
+	l, hasConnector := lossesOf.Load(h.b.c)
 	for i, g := range h.grants {
 		ops[i] = zk.CheckOp(g.path, zk.AnyVersion)
+		if hasConnector {
+			l.(*losses).noteCheck(h.ctx.Context, g.path)
+		}
 	}
 	return ops
 }

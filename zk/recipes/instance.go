@@ -27,8 +27,12 @@ type Instance struct {
 }
 
 // HostPort returns Address and Port in the form that net.Dial takes. If there is no
-// Port, it uses SSLPort.
+// Port, it uses SSLPort. Without an Address it returns "", because net.Dial would take
+// an empty host for the local machine.
 func (in Instance) HostPort() string {
+	if in.Address == "" {
+		return ""
+	}
 	return net.JoinHostPort(in.Address, strconv.Itoa(cmp.Or(in.Port, in.SSLPort)))
 }
 

@@ -27,7 +27,8 @@ func NewLeaderSelector(c *zk.Client, path string, opts ...Option) *LeaderSelecto
 // return. When lead returns, Run resigns and rejoins the election.
 //
 // Run returns when ctx is done, the client stops, the server rejects a request, or lead
-// returns an error before its context is canceled. It always returns a non-nil error.
+// returns an error without having lost the leadership, even if it has released the Hold.
+// It always returns a non-nil error.
 // Call it inside [Connector.Run] to continue in a new session.
 func (s *LeaderSelector) Run(ctx context.Context, lead func(context.Context, *Hold) error) error {
 	for {
@@ -47,10 +48,14 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 		err = cmp.Or(err, releaseErr)
 	}()
 	defer context.AfterFunc(ctx, func() { h.cancel(context.Cause(ctx)) })()
-	if err := lead(h.Context(), h); h.Context().Err() == nil {
+	err = lead(h.Context(), h)
+	if h.Context().Err() == nil {
 		return err
 	}
-	if cause := context.Cause(h.Context()); errors.Is(cause, zk.ErrNoAuth) {
+	switch cause := context.Cause(h.Context()); {
+	case cause == context.Canceled && ctx.Err() == nil: // lead has released the Hold, which is no loss
+		return ignore(err, context.Canceled)
+	case errors.Is(cause, zk.ErrNoAuth):
 		return cause // the leader may not watch its znode, so each term would end at once
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"paddock/zk"
 )
@@ -20,6 +21,8 @@ type losses struct {
 	mu   sync.Mutex
 	held map[context.Context]bool // not in n yet
 	n    int
+
+	checked map[string]bool // the paths in the Checks of current and recent Holds
 }
 
 // follow counts held if it ends by a loss.
@@ -34,6 +37,35 @@ func (l *losses) follow(held context.Context) {
 			l.n++
 		}
 	})
+}
+
+// checkLife is how long after the end of a Hold its function may return the error of a check.
+const checkLife = time.Minute
+
+// noteCheck remembers the path of a Hold's znode. A failed check can be reported before the
+// Hold's watch fires, and the Hold is then released, so count misses that loss.
+func (l *losses) noteCheck(held context.Context, path string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.checked[path] {
+		return
+	}
+	l.checked[path] = true
+	context.AfterFunc(held, func() {
+		time.AfterFunc(checkLife, func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			delete(l.checked, path)
+		})
+	})
+}
+
+// failedCheck reports whether err says that the znode of a Hold's check is gone.
+func (l *losses) failedCheck(err error) bool {
+	failed, ok := errors.AsType[*zk.Error](err)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return ok && errors.Is(failed, zk.ErrNoNode) && l.checked[failed.Path]
 }
 
 // count includes the contexts that have only just ended.

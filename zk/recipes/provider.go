@@ -19,11 +19,14 @@ var ErrNoInstance = errors.New("recipes: no instance is available")
 // so it keeps the last known instances while the ensemble is unreachable. It is safe for
 // concurrent use.
 type Provider struct {
-	cache  *Cache
-	byPath map[string]Instance // owned by the cache's goroutine
+	cache *Cache
+
+	notifying sync.Mutex // orders the calls of onChange, and comes before mu
+	onChange  func([]Instance)
 
 	mu        sync.Mutex
 	strategy  Strategy
+	paths     []string // of all, sorted
 	all       []Instance
 	available []Instance
 	down      map[string]time.Time // by id, when the mark ends
@@ -72,7 +75,7 @@ func (r *Registry) Provider(ctx context.Context, service string, strategy Strate
 	if strategy == nil {
 		strategy = RoundRobin()
 	}
-	p := &Provider{strategy: strategy, byPath: map[string]Instance{}, down: map[string]time.Time{}}
+	p := &Provider{strategy: strategy, down: map[string]time.Time{}}
 	var err error
 	if p.cache, err = startCache(ctx, r.conn, r.root.child(service), childrenOnly, p.apply); err != nil {
 		return nil, err
@@ -114,6 +117,21 @@ func (p *Provider) Instances() []Instance {
 	return slices.Clone(p.all)
 }
 
+// OnChange calls f with the result of [Provider.Instances], once before it returns and
+// then after each change, one call at a time. Use it to close the connections to instances
+// that have left. It replaces any earlier function, and nil removes that.
+//
+// Updates are blocked while f runs. It may call Pick and MarkDown, but must not call
+// OnChange, or close the Provider or the Connector, which would deadlock.
+func (p *Provider) OnChange(f func([]Instance)) {
+	p.notifying.Lock()
+	defer p.notifying.Unlock()
+	p.onChange = f
+	if f != nil {
+		f(p.Instances())
+	}
+}
+
 // Err is like [Cache.Err].
 func (p *Provider) Err() error { return p.cache.Err() }
 
@@ -124,21 +142,36 @@ func (p *Provider) Done() <-chan struct{} { return p.cache.Done() }
 func (p *Provider) Close() { p.cache.Close() }
 
 func (p *Provider) apply(changes []Change) {
-	for _, ch := range changes {
-		if in, ok := decodeInstance(zeroIfNull(ch.New).Data); ok {
-			p.byPath[ch.Path] = in
-		} else {
-			delete(p.byPath, ch.Path)
-		}
+	p.notifying.Lock()
+	defer p.notifying.Unlock()
+	changed := p.store(changes)
+	if changed && p.onChange != nil {
+		p.onChange(p.Instances())
 	}
-	var all []Instance
-	for _, path := range slices.Sorted(maps.Keys(p.byPath)) {
-		all = append(all, p.byPath[path])
+}
+
+// store applies changes to the lists, and reports whether any of them concerned an instance.
+func (p *Provider) store(changes []Change) (changed bool) {
+	instances, valid := make([]Instance, len(changes)), make([]bool, len(changes))
+	for i, ch := range changes { // outside the lock, which Pick needs
+		instances[i], valid[i] = decodeInstance(zeroIfNull(ch.New).Data)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.all = all
+	for i, ch := range changes {
+		at, known := slices.BinarySearch(p.paths, ch.Path)
+		switch {
+		case valid[i] && known:
+			p.all[at] = instances[i]
+		case valid[i]:
+			p.paths, p.all = slices.Insert(p.paths, at, ch.Path), slices.Insert(p.all, at, instances[i])
+		case known:
+			p.paths, p.all = slices.Delete(p.paths, at, at+1), slices.Delete(p.all, at, at+1)
+		}
+		changed = changed || valid[i] || known
+	}
 	p.filter()
+	return changed
 }
 
 // filter computes p.available. The caller must hold p.mu.

@@ -93,8 +93,11 @@ func (q *queue) TryTake(ctx context.Context) (*Item, error) {
 //     position, and this consumer skips it for five seconds.
 //   - If work fails after its context is canceled, Consume releases the item.
 //
-// Errors from work, lost items and [ErrMalformed] do not stop the loop. Consume passes
-// them to report, if it is not nil.
+// If work releases the item, Consume reports that as a failure and pauses, because the
+// same item comes next.
+//
+// Errors from work, lost items, [ErrMalformed] and a quota that has no room for a claim do
+// not stop the loop. Consume passes them to report, if it is not nil.
 //
 // Consume returns when ctx is done, the client stops, or the server rejects the
 // consumer's requests. It always returns a non-nil error. Call it inside [Connector.Run]
@@ -111,6 +114,10 @@ func (q *queue) Consume(ctx context.Context, work func(context.Context, *Item) e
 			if errors.Is(err, ErrMalformed) {
 				report(err)
 				return nil
+			}
+			if errors.Is(err, zk.ErrQuotaExceeded) { // it ends when the quota is raised, or others make room
+				report(err)
+				failed = true
 			}
 			if err != nil {
 				return err
@@ -224,7 +231,7 @@ func (q *queue) explain(err error) error {
 // ensureDir creates one of the queue's directories. It looks first, because a server checks
 // the permission to create a znode before it checks whether the znode exists.
 func (q *queue) ensureDir(ctx context.Context, dir string) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		_, exists, err := q.c.Exists(ctx, dir)
 		if exists || err != nil {
 			return ignore(err, zk.ErrNoAuth)

@@ -25,7 +25,7 @@ func (q *queue) claim(ctx context.Context, name string, with ...zk.Op) (*claim, 
 	cl := &claim{q: q, name: name, path: q.at(q.lockPath).child(name), token: q.layout.uuid()}
 	ops := append([]zk.Op{zk.CheckOp(q.child(name), zk.AnyVersion), zk.CreateOp(cl.path, []byte(cl.token), q.acl, zk.Ephemeral)}, with...)
 	unknown := false // whether a failed attempt may have been applied
-	err := retry(ctx, func() error {
+	err := Retry(ctx, func() error {
 		if unknown {
 			// A claim that this client may not read is another's.
 			data, stat, err := q.latest(ctx, cl.path)
@@ -65,7 +65,7 @@ func (cl *claim) owns(data []byte, _ zk.Stat) bool { return string(data) == cl.t
 
 // awaitLoss returns ErrLost when the claim is gone. Another consumer may have made a new one by then.
 func (cl *claim) awaitLoss(ctx context.Context) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		for {
 			data, stat, watch, err := cl.q.c.GetWatch(ctx, cl.path)
 			if err == nil && cl.owns(data, stat) {

@@ -25,7 +25,7 @@ const listCost = 100
 // update makes the backlog at least as new as the server is now. Only a backlog that will be
 // used again gets a feed, unless watch asks for one.
 func (b *backlog) update(ctx context.Context, watch bool) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		if err := b.recheck(ctx); err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (b *backlog) recheck(ctx context.Context) error {
 	}
 	b.mu.Unlock()
 	for _, name := range sample {
-		_, err := b.q.read(ctx, b.q.child(name))
+		_, _, err := b.q.read(ctx, b.q.child(name))
 		if ignore(ignore(err, ErrMalformed), zk.ErrNoNode) != nil {
 			return err
 		}

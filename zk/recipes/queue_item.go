@@ -31,6 +31,7 @@ type Item struct {
 	cancel   context.CancelCauseFunc
 	endLease context.CancelFunc
 	ended    atomic.Bool
+	released atomic.Bool // Release has ended it
 }
 
 // Context returns a context that is canceled before the session can expire, and therefore
@@ -53,8 +54,13 @@ func (it *Item) Ack(ctx context.Context) error {
 
 // Release makes the item available to consumers again, at its original position in the
 // queue. If ctx is done first, Release returns the context's error and finishes in the
-// background. After Ack or Requeue it does nothing, so it is safe to defer.
+// background. After Ack or Requeue it does nothing, so it is safe to defer
+// after Take. Do not defer it in the function passed to Consume, which could then not
+// acknowledge the item.
 func (it *Item) Release(ctx context.Context) error {
+	if !it.ended.Load() {
+		it.released.Store(true)
+	}
 	return ignore(it.end(ctx, func(ctx context.Context) error { return it.claim.end(ctx) }), ErrLost)
 }
 
@@ -101,7 +107,7 @@ func (it *Item) end(ctx context.Context, f func(context.Context) error) error {
 func (it *Item) successor(ctx context.Context, delay time.Duration) (change, error) {
 	q, name := it.claim.q, it.claim.name
 	var acl []zk.ACL
-	err := retry(ctx, func() (err error) {
+	err := Retry(ctx, func() (err error) {
 		acl, _, err = q.c.GetACL(ctx, q.child(name))
 		return err
 	})
@@ -134,12 +140,19 @@ func (it *Item) successor(ctx context.Context, delay time.Duration) (change, err
 	return q.addition(label+mark.String(), it.stored, acl), err
 }
 
+// errReleased is the failure of work that returned nil after Release. Acknowledging the item
+// instead would lose a job that was put back on purpose.
+var errReleased = errors.New("recipes: the item was released, so it will be delivered again: " +
+	"to finish it, return nil to Consume without calling Release")
+
 // process calls work, and ends the item as [Queue.Consume] says. It returns the failure of
 // work and the error of the end.
 func (it *Item) process(ctx context.Context, work func(context.Context, *Item) error) (failure, err error) {
 	defer it.Release(it.ctx) // after a panic
 	defer context.AfterFunc(ctx, func() { it.cancel(context.Cause(ctx)) })()
 	switch failure = work(it.ctx, it); {
+	case failure == nil && it.released.Load() && ctx.Err() == nil:
+		return errReleased, nil
 	case it.ended.Load():
 		return failure, nil
 	case failure == nil:
@@ -171,7 +184,8 @@ func (q *queue) open(ctx context.Context, e entry, with ...zk.Op) (*Item, error)
 	}
 	path := q.child(e.name)
 	it := &Item{ID: e.id, Attempts: e.requeues + 1, claim: cl, ack: change{op: zk.DeleteOp(path, zk.AnyVersion)}}
-	items, err := q.read(ctx, path)
+	items, czxid, err := q.read(ctx, path)
+	it.ack.target = identity{path, czxid} // a queue that is deleted and created again reuses the names
 	if err == nil && len(items) == 0 {
 		return nil, ignore(complete(ctx, func(ctx context.Context) error { return cl.end(ctx, it.ack) }), ErrLost)
 	}
@@ -191,28 +205,28 @@ func (q *queue) open(ctx context.Context, e entry, with ...zk.Op) (*Item, error)
 	return it, nil
 }
 
-// read returns the items of one znode.
-func (q *queue) read(ctx context.Context, path string) ([][]byte, error) {
+// read returns the items of one znode, and its czxid.
+func (q *queue) read(ctx context.Context, path string) ([][]byte, zk.Zxid, error) {
 	var data []byte
 	var stat zk.Stat
-	err := retry(ctx, func() (err error) {
+	err := Retry(ctx, func() (err error) {
 		data, stat, err = q.c.Get(ctx, path)
 		return err
 	})
 	if large, ok := errors.AsType[*zk.ReplyTooLargeError](err); ok && !large.OtherCall || errors.Is(err, zk.ErrNoAuth) {
-		return nil, unreadable(err)
+		return nil, 0, unreadable(err)
 	}
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	items, ok := [][]byte{data}, true
 	if q.layout == Curator {
 		items, ok = decodeItems(data)
 	}
 	if !ok || stat.NumChildren > 0 { // Ack could not delete a parent
-		return nil, fmt.Errorf("%w: %s is not an item of a queue", ErrMalformed, path)
+		return nil, 0, fmt.Errorf("%w: %s is not an item of a queue", ErrMalformed, path)
 	}
-	return items, nil
+	return items, stat.Czxid, nil
 }
 
 func unreadable(err error) error {

@@ -134,7 +134,7 @@ func (w *waiter) join(ctx context.Context) error {
 
 // checkPlace finds out why the backlog lacks the waiter's place: it was passed, or an event is late.
 func (w *waiter) checkPlace(ctx context.Context) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		_, exists, err := w.q.c.Exists(ctx, w.path(w.place))
 		if err != nil {
 			return err
@@ -149,7 +149,7 @@ func (w *waiter) checkPlace(ctx context.Context) error {
 // pass deletes the places before the waiter's. Their consumers have let an item wait, so
 // they are paused, slow or gone.
 func (w *waiter) pass(ctx context.Context, head string) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		// A claim may be on its way through a slow ensemble.
 		if err := w.q.c.Sync(ctx, w.q.lockPath); err != nil {
 			return err

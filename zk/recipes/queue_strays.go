@@ -63,7 +63,7 @@ func (q *queue) findStray(ctx context.Context, others []string) (path, options s
 		}
 	} else if slices.Contains(others, kazooItems) && slices.Contains(others, kazooClaims) {
 		var stat zk.Stat
-		err = retry(ctx, func() (err error) {
+		err = Retry(ctx, func() (err error) {
 			stat, _, err = q.c.Exists(ctx, home.child(kazooItems))
 			return err
 		})

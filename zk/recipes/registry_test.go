@@ -3,6 +3,7 @@
 package recipes
 
 import (
+	"fmt"
 	"reflect"
 	"testing"
 	"time"
@@ -100,6 +101,39 @@ func TestStrategies(t *testing.T) {
 		_, err = p.Pick()
 		w.failsWith(err, ErrNoInstance)
 	})
+}
+
+func TestProviderReportsChanges(t *testing.T) {
+	calm(t, func(w *world) {
+		r := NewRegistry(w.connector(), "/r")
+		w.must(r.RegisterPermanent(w.ctx, Instance{Name: "s", ID: "b"}))
+		p, err := r.Provider(w.ctx, "s", nil)
+		w.must(err)
+		var calls []string
+		p.OnChange(func(all []Instance) {
+			ids := ""
+			for _, in := range all {
+				ids += in.ID
+			}
+			calls = append(calls, fmt.Sprint(ids, picks(p, 2)))
+		})
+		w.must(r.RegisterPermanent(w.ctx, Instance{Name: "s", ID: "a"}))
+		w.settle()
+		w.store("/r/s/rubbish", "{")
+		w.settle()
+		w.must(r.RegisterPermanent(w.ctx, Instance{Name: "s", ID: "a", Disabled: true}))
+		w.settle()
+		w.must(r.Unregister(w.ctx, "s", "a"))
+		w.settle()
+		p.Close()
+		w.shows(calls, "[bmap[b:2] abmap[a:1 b:1] abmap[b:2] bmap[b:2]]")
+	})
+}
+
+func TestHostPortWithoutAnAddressIsEmpty(t *testing.T) {
+	if got := (Instance{Port: 80}).HostPort(); got != "" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestHostPortFallsBackOnSSLPort(t *testing.T) {

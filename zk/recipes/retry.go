@@ -17,9 +17,15 @@ const (
 	maxPause = time.Second
 )
 
-// retry calls f until it returns nil or an error that is not transient. A write
-// in f may have been applied although it failed, so f must be safe to repeat.
-func retry(ctx context.Context, f func() error) error { return retryIf(ctx, transient, f) }
+// Retry calls f until it returns nil or an error that another attempt cannot fix. It
+// retries after a lost connection, and if the server is throttling or read-only, with
+// pauses of up to a second. If ctx is done first, it returns the context's error joined
+// with f's last error.
+//
+// The recipes already retry their own requests. Use Retry for direct calls to a
+// [zk.Client], inside [Connector.Run] to also survive an expired session. A write may have
+// been applied although it failed, so f must be safe to repeat.
+func Retry(ctx context.Context, f func() error) error { return retryIf(ctx, transient, f) }
 
 func retryIf(ctx context.Context, again func(error) bool, f func() error) error {
 	for pause := minPause; ; pause = min(2*pause, maxPause) {

@@ -137,7 +137,7 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 		}
 		return len(names) <= n
 	}
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		if names, stat, err = b.c.ChildrenWithStat(ctx, b.path); err != nil || few() {
 			return err
 		}
@@ -160,7 +160,7 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 // made its lease, so of two callers at least one sees the other.
 func (s *Semaphore) checkLayout(ctx context.Context) error {
 	b := s.leases
-	err := retry(ctx, func() error {
+	err := Retry(ctx, func() error {
 		if b.layout == Kazoo {
 			stat, _, err := b.c.Exists(ctx, b.child(leasesName))
 			if stat.NumChildren > 0 {

@@ -15,6 +15,7 @@ import (
 // A task is the goroutine of a recipe that outlasts sessions. It calls the
 // recipe's function again whenever that fails.
 type task struct {
+	conn   *Connector // nil if the task has a fixed client
 	cancel context.CancelFunc
 	ready  chan struct{} // closed by the first report of success
 	done   chan struct{} // closed when the goroutine ends
@@ -28,6 +29,7 @@ type task struct {
 // start runs serve in the background, and waits until it reports success. Until
 // then an error that is not recoverable ends the task.
 func (t *task) start(ctx context.Context, conn *Connector, serve func(context.Context, *zk.Client) error) error {
+	t.conn = conn
 	conn.mu.Lock()
 	if conn.life.Err() != nil {
 		conn.mu.Unlock()
@@ -41,8 +43,12 @@ func (t *task) start(ctx context.Context, conn *Connector, serve func(context.Co
 	case <-t.done:
 		return t.lastErr()
 	case <-ctx.Done():
-		defer t.stop()
-		return errors.Join(ctx.Err(), t.lastErr())
+		last := t.lastErr()
+		t.stop() // an interrupted attempt to connect leaves its reason with conn
+		if last == nil {
+			return conn.explain(ctx.Err())
+		}
+		return errors.Join(ctx.Err(), last)
 	}
 }
 
@@ -107,7 +113,10 @@ func (t *task) report(err error) {
 func (t *task) lastErr() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.err
+	if t.conn == nil || t.err == nil || t.err == zk.ErrClosed {
+		return t.err
+	}
+	return t.conn.explain(t.err)
 }
 
 func (t *task) stop() {

@@ -34,7 +34,7 @@ func NewValue(c *zk.Client, path string, opts ...Option) *Value {
 // Get returns the value. It sees every change that was complete before the call, unless
 // the client is connected to a read-only server.
 func (v *Value) Get(ctx context.Context) (data []byte, err error) {
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		if err = ignore(v.c.Sync(ctx, v.path), zk.ErrNotReadOnly); err == nil {
 			data, _, err = v.c.Get(ctx, v.path)
 		}
@@ -45,7 +45,7 @@ func (v *Value) Get(ctx context.Context) (data []byte, err error) {
 
 // Set replaces the value.
 func (v *Value) Set(ctx context.Context, data []byte) error {
-	return v.Update(ctx, func([]byte) ([]byte, error) { return data, nil })
+	return v.update(ctx, false, func([]byte) ([]byte, error) { return data, nil })
 }
 
 // errDiffers ends the Update of a CompareAndSwap.
@@ -53,7 +53,7 @@ var errDiffers = errors.New("recipes: the value differs")
 
 // CompareAndSwap replaces the value if it equals old, and reports whether it did.
 func (v *Value) CompareAndSwap(ctx context.Context, old, data []byte) (bool, error) {
-	err := v.Update(ctx, func(current []byte) ([]byte, error) {
+	err := v.update(ctx, false, func(current []byte) ([]byte, error) {
 		if !bytes.Equal(current, old) {
 			return nil, errDiffers
 		}
@@ -66,6 +66,11 @@ func (v *Value) CompareAndSwap(ctx context.Context, old, data []byte) (bool, err
 // writer changes the value first, Update backs off and calls f again, so f must be safe
 // to repeat. If f returns an error, Update changes nothing and returns that error.
 func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) error {
+	return v.update(ctx, true, f)
+}
+
+// update is Update. If f may be slow, the znode may be replaced meanwhile by one with the same version.
+func (v *Value) update(ctx context.Context, slow bool, f func(old []byte) ([]byte, error)) error {
 	for pace := newBackoff(); ; {
 		old, stat, err := v.read(ctx)
 		missing := errors.Is(err, zk.ErrNoNode)
@@ -76,7 +81,8 @@ func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) 
 		if err != nil {
 			return err
 		}
-		if conflict, err := v.write(ctx, data, stat.Version, missing); !conflict {
+		conflict, err := v.write(ctx, data, stat, missing, slow)
+		if !conflict {
 			return err
 		}
 		if err := pace.wait(ctx); err != nil {
@@ -86,7 +92,7 @@ func (v *Value) Update(ctx context.Context, f func(old []byte) ([]byte, error)) 
 }
 
 func (v *Value) read(ctx context.Context) (data []byte, stat zk.Stat, err error) {
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		data, stat, err = v.latest(ctx, v.path)
 		return err
 	})
@@ -94,7 +100,7 @@ func (v *Value) read(ctx context.Context) (data []byte, stat zk.Stat, err error)
 }
 
 // write creates or sets the znode. A conflict means that it changed after the read.
-func (v *Value) write(ctx context.Context, data []byte, version int32, missing bool) (conflict bool, err error) {
+func (v *Value) write(ctx context.Context, data []byte, read zk.Stat, missing, slow bool) (conflict bool, err error) {
 	if data == nil {
 		data = []byte{} // Curator does not expect null
 	}
@@ -104,6 +110,13 @@ func (v *Value) write(ctx context.Context, data []byte, version int32, missing b
 		})
 		return errors.Is(err, zk.ErrNodeExists), err
 	}
-	err = v.receipts.commit(ctx, change{op: zk.SetOp(v.path, data, version), size: len(data), versioned: true})
+	target := identity{v.path, read.Czxid}
+	if slow {
+		err = Retry(ctx, func() error { return target.verify(ctx, v.c) })
+	}
+	if err == nil {
+		op := zk.SetOp(v.path, data, read.Version)
+		err = v.receipts.commit(ctx, change{op: op, size: len(data), versioned: true, target: target})
+	}
 	return errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNoNode), err
 }

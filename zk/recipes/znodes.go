@@ -21,7 +21,7 @@ func (b base) makeDir(ctx context.Context, dir string) (made bool, err error) {
 		op = zk.CreateContainerOp(dir, []byte{}, b.dirACL)
 	}
 	err = b.withParents(ctx, dir, func() error {
-		return retry(ctx, func() error {
+		return Retry(ctx, func() error {
 			_, err := b.c.Async(ctx, op).Wait()
 			return err
 		})
@@ -56,7 +56,7 @@ func (b base) withParents(ctx context.Context, path string, create func() error)
 
 // refuseRoot returns the error of a create of "/", without one. It would create a missing chroot.
 func (b base) refuseRoot(ctx context.Context) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		switch _, exists, err := b.c.Exists(ctx, "/"); {
 		case exists, errors.Is(err, zk.ErrNoAuth):
 			return &zk.Error{Op: "create", Path: "/", Code: zk.ErrNodeExists}
@@ -90,7 +90,7 @@ func (b base) create(ctx context.Context, path string, data []byte, flags zk.Cre
 
 // ensure creates a persistent znode and its parents, unless the znode exists.
 func (b base) ensure(ctx context.Context, path string, data []byte) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		_, err := b.create(ctx, path, data, 0)
 		return ignore(err, zk.ErrNodeExists)
 	})
@@ -105,7 +105,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 	}
 	unknown := false // whether an attempt may have succeeded
 	size := sizeCheck{size: len(data)}
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		if unknown {
 			if path, err = b.find(ctx, prefix); path != "" || err != nil {
 				return err
@@ -129,7 +129,7 @@ func (b base) createProtected(ctx context.Context, prefix string, data []byte, f
 // "". It lists the parent only on a server before 3.6, since that reply may be too large.
 func (b base) find(ctx context.Context, prefix string) (string, error) {
 	var paths []string
-	err := retry(ctx, func() (err error) {
+	err := Retry(ctx, func() (err error) {
 		// A new server may not have applied what the old one forwarded.
 		if err = b.c.Sync(ctx, "/"); err == nil {
 			paths, err = b.c.GetEphemerals(ctx, prefix)
@@ -148,7 +148,7 @@ func (b base) find(ctx context.Context, prefix string) (string, error) {
 func (b base) findByList(ctx context.Context, prefix string) (string, error) {
 	dir, start := split(prefix)
 	var names []string
-	err := retry(ctx, func() (err error) {
+	err := Retry(ctx, func() (err error) {
 		// The old server has closed the connection, so the client may have moved again.
 		if err = b.c.Sync(ctx, "/"); err == nil {
 			names, err = b.c.Children(ctx, dir)
@@ -163,7 +163,7 @@ func (b base) findByList(ctx context.Context, prefix string) (string, error) {
 
 // children lists dir. A missing dir has no children.
 func (b base) children(ctx context.Context, dir string) (names []string, err error) {
-	err = retry(ctx, func() error {
+	err = Retry(ctx, func() error {
 		names, err = b.c.Children(ctx, dir)
 		return ignore(err, zk.ErrNoNode)
 	})
@@ -173,7 +173,7 @@ func (b base) children(ctx context.Context, dir string) (names []string, err err
 // awaitChange waits until a znode is set or deleted. It returns ErrNoNode if the
 // znode is gone.
 func (b base) awaitChange(ctx context.Context, path string) error {
-	return retry(ctx, func() error {
+	return Retry(ctx, func() error {
 		_, _, watch, err := b.c.GetWatch(ctx, path)
 		if err != nil {
 			return err
@@ -189,7 +189,7 @@ func (b base) awaitChange(ctx context.Context, path string) error {
 
 // remove deletes a znode, if it exists.
 func (b base) remove(ctx context.Context, path string) error {
-	return retry(ctx, func() error { return ignore(b.c.Delete(ctx, path, zk.AnyVersion), zk.ErrNoNode) })
+	return Retry(ctx, func() error { return ignore(b.c.Delete(ctx, path, zk.AnyVersion), zk.ErrNoNode) })
 }
 
 // discard deletes the znode of a call that has failed.
