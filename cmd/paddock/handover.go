@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"time"
 
 	"paddock/internal/cli/output"
@@ -30,9 +31,13 @@ TLS settings are also read from CLIENT_JVMFLAGS.`,
 			if err != nil {
 				return err
 			}
+			addrs, balancerErr := ownAddrs(cmd.Context(), ask.Client, addrs)
+			if len(addrs) == 0 {
+				return balancerErr
+			}
 			done, err := ask.HandOver(cmd.Context(), addrs)
 			if err != nil {
-				return err
+				return errors.Join(err, balancerErr) // the leader may be a member that was not reached
 			}
 			return output.HandOver(cmd.OutOrStdout(), done, ask.json)
 		},

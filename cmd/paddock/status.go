@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -80,6 +81,15 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until all servers are ready, for up to this `TIME`, such as 1m")
 	cmd.Flags().BoolVar(&ensemble, "ensemble", false, "find and check all members of the servers' ensemble")
 	return cmd
+}
+
+// ownAddrs is members.OwnAddrs with a single error. The addresses are usable even if that is not nil.
+func ownAddrs(ctx context.Context, c words.Client, addrs []string) (own []string, err error) {
+	own, unresolved := members.OwnAddrs(ctx, c, addrs)
+	for _, balancer := range unresolved {
+		err = errors.Join(err, balancer)
+	}
+	return own, err
 }
 
 // plainStatus is like members.Check, for only the servers at addrs.

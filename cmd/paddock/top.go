@@ -22,6 +22,7 @@ const topHelp = `Show server load (default 127.0.0.1:2181) by operation, path an
 latency, bytes, watch events, watches and ephemeral znodes. If limit.NAME keys are
 set, an extra table shows what each limit is throttling.
 List all servers in the ensemble, because each knows only its own clients.
+A load balancer's address is replaced with the members' own addresses.
 
 On a terminal the view is live: r, l, b, w and e change the sort order, and q quits.
 Otherwise, or with --count or --json, the command prints reports.
@@ -49,6 +50,10 @@ func topCommand() *cobra.Command {
 			addrs, err := ask.open(cmd.Context(), args)
 			if err := errors.Join(err, completeTop(&o, order)); err != nil {
 				return &exitError{2, err}
+			}
+			addrs, err = ownAddrs(cmd.Context(), ask.Client, addrs)
+			if err != nil {
+				return err
 			}
 			poller := top.New(ask.Client, addrs)
 			poller.AsOwner()

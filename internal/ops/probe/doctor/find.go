@@ -31,7 +31,12 @@ func (e *exam) findServers() {
 			e.addFile(file)
 		}
 	}
-	for _, addr := range e.Addrs {
+	addrs, unresolved := members.OwnAddrs(e.ctx, e.Client, e.Addrs)
+	for _, err := range unresolved {
+		e.report.Servers = append(e.report.Servers, Server{Name: err.Addr, Label: err.Addr, State: "not-asked"})
+		e.find(warning, "server", &server{name: err.Addr}, "%s", err.Problem()).advise(err.Advice())
+	}
+	for _, addr := range addrs {
 		if i := slices.IndexFunc(e.servers, func(s *server) bool { return e.listensAt(s, addr) }); i >= 0 {
 			e.servers[i].addr, e.servers[i].ownAddr = addr, false // its certificate may need this name
 		} else {

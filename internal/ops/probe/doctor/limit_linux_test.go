@@ -14,7 +14,7 @@ import (
 
 func TestOwnHostAtConnectionLimit(t *testing.T) {
 	for whitelist, want := range map[string]string{
-		"*":    `127.0.0.1 may leak connections: it has 2, .*refused .*\(2 times in total, last .* from 127.0.0.1`,
+		"*":    `127.0.0.1 may leak connections: it has 2, .*refused .*\(4 times in total, last .* from 127.0.0.1`,
 		"srvr": "this host has reached its connection limit",
 	} {
 		s := servertest.Start(t, options("maxClientCnxns=2", "4lw.commands.whitelist="+whitelist))

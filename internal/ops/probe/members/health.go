@@ -19,6 +19,18 @@ import (
 // Check finds all members from those at addrs, and returns the status of each. A row in the state "unknown" stands
 // for members that it cannot find. The summary says how many voters can fail; it is "" if no server lists them.
 func Check(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
+	own, unresolved := OwnAddrs(ctx, c, addrs)
+	if len(own) > 0 {
+		rows, summary = checkDirect(ctx, c, own)
+	}
+	for _, err := range unresolved {
+		rows = append(rows, words.Status{Addr: err.Addr, State: "unknown", Reason: err.Problem() + ". " + err.Advice()})
+	}
+	return rows, summary
+}
+
+// checkDirect is Check for addresses that each lead to one server.
+func checkDirect(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
 	list, config, _ := find(ctx, c, addrs, askConfOrZnode) // the rows say why a server does not respond
 	rows = c.Status(ctx, list.Addrs())
 	if config == nil || len(config.Members) == 0 {
@@ -80,9 +92,9 @@ func confirm(
 		return row, own
 	}
 	line, _ := config.Member(words.Number(m.ID))
-	// A load balancer's address can lead to another member each time.
-	listed := ClientAddr(config, line, c.TLS != nil, m.Addr, sameHost)
-	if listed != "" && listed != m.Addr && !elsewhere(listed, m.Addr) {
+	// A load balancer that seldom changes its choice gets past OwnAddrs.
+	listed := ownAddr(c, config, line, m.Addr)
+	if listed != "" && listed != m.Addr {
 		m.Addr = listed
 		row = c.Status(ctx, []string{listed})[0]
 		if row.State != words.Ready {

@@ -126,7 +126,7 @@ func TestCheckThroughALoadBalancer(t *testing.T) {
 	c := client(func(addr, word string) string {
 		if addr == "balancer:1" {
 			addr = "b:1"
-			if requests.Add(1) == 1 {
+			if requests.Add(1) <= samples+2 { // until the members are listed
 				addr = "a:1"
 			}
 		}

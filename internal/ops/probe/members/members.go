@@ -2,7 +2,7 @@
 
 // Package members finds the members of an ensemble from some of their client addresses, their health, and the
 // member that serves each session. It asks with four-letter words, which need no identity.
-// Only Check may open a session.
+// Only Check and OwnAddrs may open a session.
 package members
 
 import (
@@ -39,7 +39,23 @@ func (l List) Addrs() (addrs []string) {
 
 // Find returns the servers at addrs and the other members that they list. If none of them is serving, it returns
 // the members in last, which is its previous result or nil. If they refuse conf, note says how to enable it.
+// It replaces a load balancer's address as OwnAddrs does, and note also says if that fails.
 func Find(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
+	own, unresolved := OwnAddrs(ctx, c, addrs)
+	if len(own) == 0 && unresolved != nil {
+		// One entry cannot show two leaders, and the members without an address rule out full health.
+		first := unresolved[0]
+		return append(List{{Addr: first.Addr}}, first.Missing...), first.Error()
+	}
+	list, note = findDirect(ctx, c, own, last)
+	for _, err := range unresolved {
+		note = strings.TrimSpace(note + " " + err.Error())
+	}
+	return list, note
+}
+
+// findDirect is Find for addresses that each lead to one server.
+func findDirect(ctx context.Context, c words.Client, addrs []string, last List) (list List, note string) {
 	list, config, errs := find(ctx, c, addrs, askConf)
 	knewMembers := slices.ContainsFunc(last, func(m Member) bool { return m.ID != "" })
 	// An empty response is no refusal here: a proxy sends one when its server has stopped.
@@ -92,11 +108,7 @@ func find(ctx context.Context, c words.Client, addrs []string, ask source) (List
 	}
 	given := len(list)
 	for _, line := range newest.Members {
-		addr := ClientAddr(newest, line, c.TLS != nil, teller, sameHost)
-		if elsewhere(addr, teller) {
-			addr = ""
-		}
-		list = list.with(line, addr)
+		list = list.with(line, ownAddr(c, newest, line, teller))
 	}
 	isStopped := func(m Member) bool {
 		i := slices.Index(addrs, m.Addr)
