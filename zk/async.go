@@ -84,9 +84,6 @@ func (c *Client) begin(ctx context.Context, op *Op) (r *request, events <-chan E
 	if err != nil {
 		return nil, nil, err
 	}
-	if op.code == proto.OpDelete && op.path == "/" {
-		rec = &proto.PathVersion{Path: "/", Version: op.version} // the server refuses it, even under a chroot
-	}
 	if r = newRequest(op.code, rec); op.watch {
 		events = c.oneShot(r, joinChroot(c.chroot, op.path))
 	}

@@ -207,6 +207,9 @@ func (c *Client) record(o *Op) (jute.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.code == proto.OpDelete && o.path == "/" {
+		abs = "/" // the server refuses it, even under a chroot
+	}
 	switch o.code {
 	case proto.OpDelete, proto.OpCheck:
 		return &proto.PathVersion{Path: abs, Version: o.version}, nil

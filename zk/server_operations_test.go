@@ -229,6 +229,8 @@ func TestChroot(t *testing.T) {
 		c := connect(t, addr+h)
 
 		want(t, "delete of the chroot", c.Delete(ctx, "/", -1), zk.ErrBadArguments)
+		_, err := c.Multi(ctx, zk.DeleteOp("/", -1))
+		want(t, "delete of the chroot in a multi", err, zk.ErrBadArguments)
 		must(c.Set(ctx, "/", []byte("root"), -1))(t)
 		if data, _, err := plain.Get(ctx, h); err != nil || string(data) != "root" {
 			t.Errorf("the root of the chroot: %q, %v", data, err)
