@@ -232,49 +232,15 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	return s.answerWithStat(a, stat, znode.JSON{Path: a.word(0), Stat: znode.StatOf(stat)})
 }
 
-// aclsInFlight bounds the requests of setACLs that await a response.
-const aclsInFlight = 128
-
 // setACLs sets the ACL of every znode in a subtree, and continues after errors. It lists the
-// subtree first, because the new ACL may forbid listing. Children come before their parent,
-// because with acl.subtrees its ACL may apply to them too.
+// subtree first, because the new ACL may forbid listing.
 func (s *shell) setACLs(ctx context.Context, path string, acl []zk.ACL, version int32) error {
 	paths, unlisted, err := subtree.Paths(ctx, s.c, path, s.progress(), s.printError)
 	if err != nil {
 		return err
 	}
 	defer paths.Close()
-	line, set := s.progress(), 0
-	line.Start("setting", int64(paths.Len()), "ACLs")
-	defer line.Clear()
-	hopeless := errors.New("all others would fail too")
-	var sent []*zk.Future[zk.OpResult] // the server applies them in this order
-	await := func(leave int) error {
-		for ; len(sent) > leave; sent = sent[1:] {
-			_, err := sent[0].Wait()
-			line.Add(1)
-			if err == nil {
-				set++
-				continue
-			}
-			line.Clear()
-			s.printError(err)
-			if ctx.Err() != nil || s.c.State().Final() {
-				return hopeless
-			}
-		}
-		return nil
-	}
-	err = paths.Backward(func(p *string) error {
-		sent = append(sent, s.c.Async(ctx, zk.SetACLOp(*p, acl, version)))
-		return await(aclsInFlight)
-	})
-	if err == nil {
-		err = await(0)
-	}
-	if err != nil && err != hopeless {
-		s.printError(err)
-	}
+	set := subtree.SetACLs(ctx, s.c, paths, acl, version, s.progress(), s.printError)
 	if set < paths.Len() {
 		return badf("%d of %d ACLs were not set", paths.Len()-set, paths.Len())
 	}
