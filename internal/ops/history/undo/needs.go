@@ -71,6 +71,14 @@ func (p *Plan) noteCost() {
 // noteForbidden names an existing znode whose ACL seems to refuse the plan. That is no error,
 // because only the server knows for sure: it may run with skipACL.
 func (p *Plan) noteForbidden(ctx context.Context) {
+	if at := p.Forbidden(ctx); at != "" {
+		p.notef("the ACL of %s does not seem to allow these writes: "+
+			"log in as a user whom it allows, for example with --auth-file", at)
+	}
+}
+
+// Forbidden returns the first existing znode whose ACL seems to refuse the plan, or "".
+func (p *Plan) Forbidden(ctx context.Context) string {
 	needs := map[string]int32{}
 	for _, w := range p.Writes {
 		switch {
@@ -92,9 +100,8 @@ func (p *Plan) noteForbidden(ctx context.Context) {
 		}
 		resumed := hasKey(&j.Write) && len(p.opt.Digests) > 0
 		if live != nil && !resumed && p.Admits(ctx, j.Path, live.acl, needs[j.Path]) != nil {
-			p.notef("the ACL of %s does not seem to allow these writes: "+
-				"log in as a user whom it allows, for example with --auth-file", j.Path)
-			return
+			return j.Path
 		}
 	}
+	return ""
 }
