@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package value
+
+import "testing"
+
+func TestTakeBackRepeatsNoKey(t *testing.T) {
+	const conflict = ""
+	for _, c := range []struct{ before, after, present, want string }{
+		{"port=1\na=1\nb=1\n", "a=1\nb=1\n", "a=1\nb=1\nport = 2\n", conflict},
+		{"port=1\na=1\nb=1\n", "a=1\nb=1\n", "a=1\nb=1\nc=2\n", "port=1\na=1\nb=1\nc=2\n"},
+		{"zk://a\nx\ny\n", "x\ny\n", "x\ny\nzk://b\n", "zk://a\nx\ny\nzk://b\n"},
+	} {
+		got, _ := TakeBack("app", []byte(c.before), []byte(c.after), []byte(c.present))
+		if string(got) != c.want {
+			t.Errorf("%q: got %q, want %q", c.present, got, c.want)
+		}
+	}
+}
