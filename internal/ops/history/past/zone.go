@@ -10,6 +10,18 @@ import (
 	"time"
 )
 
+// zoneNamed returns a zone of the IANA database, or the local one for "".
+func zoneNamed(name string) (*time.Location, error) {
+	if name == "" {
+		return localZone()
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil {
+		return nil, fmt.Errorf("%.64q is not a known time zone: add an offset, as in 2026-01-31T12:00:00+08:00", name)
+	}
+	return zone, nil
+}
+
 // localZone returns the zone that date(1) uses. time.Local is UTC if TZ is a POSIX rule such as CST-8, or unknown.
 func localZone() (*time.Location, error) {
 	tz := strings.TrimPrefix(os.Getenv("TZ"), ":")

@@ -42,3 +42,23 @@ func TestTimesWithoutAnOffset(t *testing.T) {
 		})
 	}
 }
+
+func TestSetIn(t *testing.T) {
+	for text, want := range map[string]string{
+		"2027-01-05 9:30:00":            "2027-01-05T14:30:00.000Z",
+		"2027-01-05 09:30:00.250^":      "2027-01-05T14:30:00.250Z^",
+		"2027-07-05 09:30":              "2027-07-05T13:30:00.000Z",
+		"2027-01-05 09:30:00.250+08:00": "2027-01-05T01:30:00.250Z",
+		"2027-02-30":                    "want a zxid",
+		"2026-11-01 01:30":              "occurs twice",
+	} {
+		var m Moment
+		err := m.SetIn(text, "America/New_York")
+		if got := fmt.Sprint(m, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+	if err := new(Moment).SetIn("2027-01-05", "Etc/Unknown"); err == nil {
+		t.Error("an unknown zone was accepted")
+	}
+}
