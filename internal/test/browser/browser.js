@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { eventually, out, patience } from './servers.js';
@@ -32,7 +33,7 @@ export class Tab {
   /** @type {string[]} */
   #errors = [];
   /** @type {RegExp[]} */
-  #expected = [];
+  #expected = [/status of 410 /]; // any call can cross a change of the credentials
 
   /**
    * @param {Page} page
@@ -77,6 +78,7 @@ export class Tab {
       console.error(...tab.#errors, await tab.#shoot(`failed-${Date.now()}`));
       throw error;
     } finally {
+      await page.unrouteAll({ behavior: 'ignoreErrors' });
       await page.evaluate(() => location.protocol === 'http:' && localStorage.clear());
       await page.goto('about:blank');
       for (const event of ['pageerror', 'console', 'request', 'requestfailed', 'requestfinished']) page.removeAllListeners(event);
@@ -146,6 +148,25 @@ export class Tab {
   /** @param {string} name */
   async follow(name) {
     await this.page.getByRole('link', { name, exact: true }).click();
+  }
+
+  /**
+   * Logs in as a user of rest.properties, whose password is NAME-pw.
+   * @param {string} user
+   */
+  async logIn(user) {
+    await this.field('User').fill(user);
+    await this.field('Password').fill(`${user}-pw`);
+    await this.press('Log in');
+    await this.page.getByTitle(`Logged in as ${user}`).waitFor();
+  }
+
+  /** Makes every later call of the API take a second. */
+  async slowDown() {
+    await this.page.route('**/api/v1/**', async (route) => {
+      await sleep(1000);
+      await route.continue();
+    });
   }
 
   /** Gives the session the credentials of the fixture's user. */

@@ -8,9 +8,12 @@ import * as crowd from './crowd.js';
 import * as edit from './edit.js';
 import { populate } from './fixture.js';
 import * as frame from './frame.js';
+import * as guide from './guide.js';
 import * as history from './history.js';
+import * as logins from './logins.js';
 import * as operate from './operate.js';
 import * as outage from './outage.js';
+import * as previews from './previews.js';
 import { ensemble, freePort, patience, shell, standalone, startConsole, stopAll } from './servers.js';
 import * as tree from './tree.js';
 
@@ -48,7 +51,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });
 
-    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame] : []), outage, crowd];
+    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, logins, previews, guide] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
       it(name, { timeout: 10 * patience }, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }

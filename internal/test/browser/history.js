@@ -104,7 +104,7 @@ export const tests = {
     await rows(3);
 
     await row(/multi/).getByRole('button', { name: 'Undo' }).click();
-    await tab.shows(tab.dialog, '1 znode to create, 1 value to overwrite', 'created by this transaction are kept');
+    await tab.shows(tab.dialog, '1 znode to create, 1 value to overwrite, 1 znode to delete', '/pay/cards/new');
     await tab.glance('undo-transaction');
     await tab.confirm('Revert');
     assert.deepEqual([await valueOf('/pay/cards/1'), await valueOf('/pay/cards/2')], ['on', 'on']);

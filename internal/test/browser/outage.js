@@ -64,6 +64,7 @@ export const tests = {
     await tab.glance('one-stopped');
     await servers[1]?.stop();
     await tab.shows(tab.main, '0 of 3 ready');
+    await tab.shows(tab.page.locator('.outage'), 'The ensemble has no quorum');
     await tab.shows(tab.card('Members'), '#1', '#2', '#3', 'no quorum');
     assert.doesNotMatch(await tab.card('Members').innerText(), /server recover/);
     await tab.shows(tab.card('Doctor'), 'no quorum');

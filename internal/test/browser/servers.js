@@ -133,8 +133,9 @@ export class Server {
     this.#process = own(spawn(program, args, { stdio: ['ignore', log, log] }));
   }
 
-  async ready() {
-    await eventually(() => command(['status', this.address]));
+  /** @param {string[]} flags For TLS. */
+  async ready(...flags) {
+    await eventually(() => command(['status', ...flags, this.address]));
   }
 
   async stop() {
@@ -187,14 +188,24 @@ export async function startConsole(port, ...flags) {
  * @param {string[]} lines
  */
 export async function session(address, ...lines) {
-  const child = own(spawn(paddock, ['cli', '-server', address, '--json']));
+  const opened = await openSession(['-server', address], lines);
+  await settle(address);
+  return opened;
+}
+
+/**
+ * Is like session with any flags of the shell, but does not wait for the other members.
+ * @param {string[]} flags
+ * @param {string[]} lines
+ */
+export async function openSession(flags, lines) {
+  const child = own(spawn(paddock, ['cli', ...flags, '--json']));
   const exited = once(child, 'exit');
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
   child.stdin.on('error', () => undefined).write([...lines, 'whoami', ''].join('\n'));
   await eventually(() => assert.match(output, /"ids"/));
   assert.doesNotMatch(output, /"error"/);
-  await settle(address);
   return {
     async close() {
       child.stdin.end();

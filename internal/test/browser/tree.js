@@ -12,7 +12,7 @@ export const tests = {
   async 'a znode has an address, and Back returns to the last one'(tab) {
     await tab.visit('tree/app/config');
     await tab.shows(tab.card('Value'), '"greeting": "欢迎光临"');
-    await tab.shows(tab.card('Stat'), /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\+08:00/);
+    await tab.shows(tab.card('Stat'), /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}\+08:00/);
     assert.doesNotMatch(await tab.card('Stat').innerText(), /Kind|ACL/);
     await tab.shows(tab.card('ACL'), 'world:anyone', 'admin');
     assert.equal(await tab.row('config').getAttribute('aria-selected'), 'true');
@@ -158,7 +158,7 @@ export const tests = {
     await tab.shows(tab.card('Value'), '9092');
     await tab.inspect('search');
     await tab.field('Match case').check();
-    await tab.shows(results, 'Nothing matches');
+    await tab.shows(results, 'The result is incomplete', 'no permission to read 1 znode');
     await tab.press('Close the search');
 
     await tab.row('app').click();

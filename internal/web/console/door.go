@@ -3,6 +3,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -47,10 +48,13 @@ func (c *Console) admit(call *api.Call) (context.Context, error) {
 	who, valid := c.identify(call.R)
 	e, err := c.ensembleOf(call)
 	if err != nil && slices.ContainsFunc(c.opt.Ensembles, func(e *api.Ensemble) bool { return c.mayUse(who, e) }) {
-		return nil, err
+		return nil, cmp.Or(c.checkBinding(call.R, who, nil), err)
 	}
 	if err != nil || !c.mayUse(who, e) {
 		return nil, c.demandLogin(call)
+	}
+	if err := c.checkBinding(call.R, who, e); err != nil {
+		return nil, err
 	}
 	call.Ensemble, call.Credentials = e, slices.Clone(who.credentials[e])
 	call.HasFiles = c.hasFiles(who, e)

@@ -45,6 +45,7 @@ type ensembleJSON struct {
 	Chroot      string           `json:"chroot"`
 	History     bool             `json:"history"`
 	Credentials []credentialJSON `json:"credentials"`
+	Binding     string           `json:"binding"`
 }
 
 type credentialJSON struct {
@@ -70,17 +71,22 @@ func (c *Console) about(call *api.Call) error {
 		if !c.mayUse(who, e) {
 			continue
 		}
-		entry := ensembleJSON{e.Name, e.Login.Servers, e.Chroot(), c.hasFiles(who, e), []credentialJSON{}}
-		for _, own := range who.credentials[e] {
-			shown := credentialJSON{Scheme: own.Scheme}
-			if own.Scheme == "digest" || own.Scheme == "sasl" { // the data of another scheme may be all secret
-				shown.User = userOf(own.Data)
-			}
-			entry.Credentials = append(entry.Credentials, shown)
-		}
-		a.Ensembles = append(a.Ensembles, entry)
+		a.Ensembles = append(a.Ensembles, ensembleJSON{e.Name, e.Login.Servers, e.Chroot(), c.hasFiles(who, e),
+			shownCredentials(who, e), c.bindingOf(who, e)})
 	}
 	return call.JSON(a)
+}
+
+func shownCredentials(who caller, e *api.Ensemble) []credentialJSON {
+	list := []credentialJSON{}
+	for _, own := range who.credentials[e] {
+		shown := credentialJSON{Scheme: own.Scheme}
+		if own.Scheme == "digest" || own.Scheme == "sasl" { // the data of another scheme may be all secret
+			shown.User = userOf(own.Data)
+		}
+		list = append(list, shown)
+	}
+	return list
 }
 
 func userOf(login string) string {
@@ -94,11 +100,13 @@ func (c *Console) logIn(call *api.Call) error {
 		return err
 	}
 	var who caller
+	wrong := "the token"
 	if in.User != "" {
 		in.User += ":" + in.Password
+		wrong = "the user or the password"
 	}
 	if !c.prove(call.R, &who, in.Token, in.User) {
-		return api.Errorf(http.StatusUnauthorized, "LoginFailed", "the token or the password is wrong")
+		return api.Errorf(http.StatusUnauthorized, "LoginFailed", "%s is wrong", wrong)
 	}
 	c.remember(call.W, call.R, &who, true)
 	return call.Reply(http.StatusNoContent, nil)
@@ -107,12 +115,19 @@ func (c *Console) logIn(call *api.Call) error {
 // followLink logs in by the printed link, and takes the token out of the browser's address.
 func (c *Console) followLink(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	if who, _ := c.identify(r); !who.token && c.prove(r, &who, query.Get("token"), "") {
+	who, _ := c.identify(r)
+	fragment := ""
+	switch {
+	case who.token:
+	case c.prove(r, &who, query.Get("token"), ""):
 		c.remember(w, r, &who, true)
+	default:
+		fragment = "old-link" // the login form explains it
 	}
 	query.Del("token")
 	path := "/" + strings.TrimLeft(r.URL.Path, "/") // two slashes would name another host
-	http.Redirect(w, r, (&url.URL{Path: path, RawQuery: query.Encode()}).String(), http.StatusSeeOther)
+	target := url.URL{Path: path, RawQuery: query.Encode(), Fragment: fragment}
+	http.Redirect(w, r, target.String(), http.StatusSeeOther)
 }
 
 func (c *Console) logOut(call *api.Call) error {

@@ -13,6 +13,10 @@ info:
     A caller adds ZooKeeper credentials with the header `X-ZooKeeper-Auth: SCHEME:DATA`, which may be repeated, or keeps
     them with its cookie through /api/v1/credentials.
 
+    The header `X-Time-Zone`, such as `Asia/Shanghai`, applies to times without an offset. The default is the console's zone.
+    With an ensemble's `binding` from /api/v1/console in the header `X-Console-Binding`, a call fails with 410 Rebound
+    once that ensemble or the caller's login has changed.
+
     openapi-python-client reads all responses once its `content_type_overrides` map application/x-ndjson, application/yaml
     and application/vnd.sun.wadl+xml to application/octet-stream.
   license: { name: Apache-2.0 }
@@ -509,6 +513,27 @@ paths:
           description: The diff, with a line for each entry, and the Stat afterwards.
           content: { application/json: { schema: { $ref: "#/components/schemas/TreeSaved" } } }
         default: { $ref: "#/components/responses/Error" }
+  /api/v1/acl/subtree:
+    post:
+      operationId: saveSubtreeAcl
+      tags: [tree]
+      summary: Give every znode of a subtree one ACL, as the shell's setAcl -R does.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, acl]
+              properties:
+                path: { type: string }
+                acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
   /api/v1/merge/text:
     post:
       operationId: mergeText
@@ -678,8 +703,10 @@ paths:
                 target: { type: string, description: The path of the copy. }
                 existing: { $ref: "#/components/schemas/Existing" }
                 noAcl: { type: boolean, description: "New znodes get an open ACL, and others keep their ACL." }
+                prune: { type: boolean, description: Also delete the znodes that the source lacks. }
                 noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
                 dropHighCounters: { type: boolean, description: "Drop the counters that cannot be kept, instead of refusing." }
+                maxRaise: { $ref: "#/components/schemas/MaxRaise" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -703,6 +730,7 @@ paths:
                 target: { type: string }
                 noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
                 dropHighCounters: { type: boolean, description: "Drop the counters that cannot be kept, instead of refusing." }
+                maxRaise: { $ref: "#/components/schemas/MaxRaise" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -738,6 +766,8 @@ paths:
         - { name: noAcl, in: query, schema: { type: boolean } }
         - { name: noCounters, in: query, schema: { type: boolean } }
         - { name: dropHighCounters, in: query, schema: { type: boolean } }
+        - { name: maxRaise, in: query, schema: { $ref: "#/components/schemas/MaxRaise" } }
+        - { name: prune, in: query, schema: { type: boolean } }
         - { name: dryRun, in: query, schema: { type: boolean } }
         - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
       requestBody:
@@ -745,6 +775,26 @@ paths:
         content: { application/octet-stream: { schema: { type: string, format: binary } } }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/moment:
+    get:
+      operationId: resolveMoment
+      tags: [history]
+      summary: What a point in time means now.
+      parameters:
+        - $ref: "#/components/parameters/ensemble"
+        - $ref: "#/components/parameters/at"
+      responses:
+        "200":
+          description: The point in time.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [moment]
+                properties:
+                  moment: { type: string, description: "A Moment that depends on no clock and no zone, or empty for now." }
+                  time: { type: string, format: date-time, description: Absent for a zxid and for now. }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/history:
     get:
@@ -807,6 +857,7 @@ paths:
         - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: values, in: query, description: Also count changes of values., schema: { type: boolean } }
         - { name: byDepth, in: query, description: "Order the sessions by their shallowest path, then newest first.", schema: { type: boolean } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 10000, default: 200 } }
       responses:
         "200":
           description: The sessions.
@@ -830,9 +881,31 @@ paths:
                 since: { $ref: "#/components/schemas/Moment" }
                 until: { $ref: "#/components/schemas/Moment" }
                 session: { type: string }
-                sessions: { type: array, minItems: 1, description: Only the changes of these sessions., items: { type: string } }
+                sessions: { type: array, minItems: 1, description: Only the changes of these sessions. Each must have some., items: { type: string } }
                 values: { type: boolean, description: "Also take back changes of values, as --values does. 409 Differs if all were changed again." }
                 merge: { type: boolean, description: "With values: take a change out of a value whose other parts were changed later." }
+                dryRun: { type: boolean }
+                fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+      responses:
+        "200": { $ref: "#/components/responses/Plan" }
+        default: { $ref: "#/components/responses/Error" }
+  /api/v1/history/undo-transaction:
+    post:
+      operationId: undoTransaction
+      tags: [history]
+      summary: Revert all deletions, values and creates of one transaction, and keep later changes.
+      description: If it ends a recursive deletion, the earlier transactions of that deletion are reverted too.
+      parameters: [{ $ref: "#/components/parameters/ensemble" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path, zxid]
+              properties:
+                path: { type: string, description: Any znode that it has changed. }
+                zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
       responses:
@@ -864,6 +937,7 @@ paths:
       operationId: restoreValue
       tags: [history]
       summary: Give an existing znode the value that it had at a point in time. Its ACL and its children stay.
+      description: 409 Refused if anyone could then read a value that was protected.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -993,7 +1067,10 @@ paths:
       description: |
         The console needs `--admin`, and passes the caller's digest credentials to paddock's admin server, which decides.
         The errors NoAuth and Unimplemented have a hint. 404 NoSession means that the session has ended already.
-      parameters: [{ name: dryRun, in: query, description: Only say what the session would lose., schema: { type: boolean } }]
+      parameters:
+        - { name: dryRun, in: query, description: Only say what the session would lose., schema: { type: boolean } }
+        - { name: lock, in: query, description: Fail with 409 NoHolder unless the session holds the lock at this path., schema: { type: string } }
+        - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
       responses:
         "200":
           description: The session has ended, or with dryRun it could be.
@@ -1007,6 +1084,7 @@ paths:
                   session: { type: string }
                   ephemerals: { type: integer, description: How many ephemeral znodes the session had. }
                   dry_run: { type: boolean }
+                  fingerprint: { type: string, description: After a dry run. }
                   paths: { type: array, items: { type: string }, description: "After a dry run, the first 100 of them. They include the chroot." }
         default: { $ref: "#/components/responses/Error" }
   /api/v1/ensemble:
@@ -1183,7 +1261,7 @@ components:
             403 NoAuth, ReadOnly, ForeignSite.
             404 NoNode, NoEnsemble, NoRoute.
             409 NodeExists, NotEmpty, NoChildrenForEphemerals, QuotaExceeded.
-            412 BadVersion. 413 TooLarge. 429 Busy. 500 Internal. 501 Unimplemented, NoHistory.
+            410 Rebound. 412 BadVersion. 413 TooLarge. 429 Busy. 500 Internal. 501 Unimplemented, NoHistory.
             503 Unavailable and 504 Timeout, after which a write may have happened.
         message: { type: string }
         hint: { type: string, description: What to do or to switch on. }
@@ -1208,12 +1286,13 @@ components:
           description: Those that the caller may use. If there is none, the caller must log in.
           items:
             type: object
-            required: [name, servers, chroot, history, credentials]
+            required: [name, servers, chroot, history, credentials, binding]
             properties:
               name: { type: string }
               servers: { type: string, description: The connect string. }
               chroot: { type: string }
               history: { type: boolean, description: The console has its files. }
+              binding: { type: string, description: For the header X-Console-Binding. }
               credentials:
                 type: array
                 description: Those that the cookie holds.
@@ -1294,7 +1373,7 @@ components:
     # ---- Tree, History and /watch/v1
     Moment:
       type: string
-      description: "A zxid such as `0x1f`, a time of RFC 3339, an age such as `90m`, or `now`. With `^` at its end it is just before that."
+      description: "A zxid such as `0x1f`, a time with or without an offset, an age such as `90m`, or `now`. With `^` at its end it is just before that."
     TreePage:
       type: object
       required: [total, offset, children]
@@ -1332,6 +1411,8 @@ components:
             properties: { name: { type: string }, time: { type: string, format: date-time }, text: { type: string } }
         acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
         listedAncestor: { type: string, description: "The znode whose ACL also applies because acl.subtrees lists it now, with any chroot. Absent if there is none, or if the console cannot read that setting." }
+        subtreesUnknown: { type: boolean, description: "The console cannot read acl.subtrees, so an ancestor's ACL may also apply." }
+        warnings: { type: array, description: Why the past may not be that of the parameter at., items: { type: string } }
         value: { $ref: "#/components/schemas/Value" }
         at:
           type: object
@@ -1458,6 +1539,10 @@ components:
             after: { type: string }
         end: { type: string, enum: [done, limit, failed] }
         error: { $ref: "#/components/schemas/Error" }
+    MaxRaise:
+      type: integer
+      description: The most by which one sequence counter is raised. The default is a million.
+      minimum: 1
     Existing:
       type: string
       description: What happens to a znode that exists and differs.
@@ -1482,7 +1567,7 @@ components:
             properties:
               action: { type: string, enum: [create, set, setAcl, delete, raise] }
               path: { type: string }
-              diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values that undo or restore replaces
+              diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values and ACLs that are replaced
         warnings: { type: array, items: { type: string } }
         fingerprint: { type: string }
         notes: { type: array, description: "What is left to do after an undo, such as restarting the owners of deleted ephemeral znodes.", items: { type: string } }
@@ -1493,7 +1578,7 @@ components:
         total: { type: integer }
         sessions:
           type: array
-          description: The first 200, by default with the most deletions first. The author is that of the last change, as in HistoryPage.
+          description: The first ones, by default with the most deletions first. The author is that of the last change, as in HistoryPage.
           items:
             type: object
             required: [session, deletions, valueChanges, first, last, paths, morePaths]
@@ -1503,6 +1588,7 @@ components:
               address: { type: string }
               login: { type: string }
               loginAddress: { type: string }
+              group: { type: string, description: "The user and the host, which the sessions of one author share. Absent if they are unknown." }
               deletions: { type: integer }
               valueChanges: { type: integer }
               first: { type: string, format: date-time }
@@ -1751,6 +1837,7 @@ components:
         path: { type: string }
         bytes: { type: number, description: Of the data. }
         znodes: { type: integer }
+        unreadable: { type: integer, description: Those of the znodes that the caller may not read. Their data and descendants are not counted. }
         children:
           type: array
           description: The 12 with the most bytes, and of the rest the 12 with the most znodes. The most bytes come first.

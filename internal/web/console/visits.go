@@ -10,9 +10,10 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"paddock/internal/web/console/api"
 )
 
 const (
@@ -55,7 +56,7 @@ func cookieOf(r *http.Request) string {
 func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller, newCookie bool) {
 	cookie := &http.Cookie{
 		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https:"),
+		Secure: api.IsHTTPS(r),
 	}
 	if cookie.Value = c.register.replace(cookieOf(r), who, newCookie); who == nil {
 		cookie.MaxAge = -1

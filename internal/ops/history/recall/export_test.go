@@ -17,3 +17,10 @@ func LimitRecent(t *testing.T, bytes int) {
 	maxRecent = bytes
 	t.Cleanup(func() { maxRecent = usual })
 }
+
+// LimitCandidates lowers the changes that one pass of List keeps, for one test.
+func LimitCandidates(t *testing.T, n int) {
+	usual := maxCandidates
+	maxCandidates = n
+	t.Cleanup(func() { maxCandidates = usual })
+}

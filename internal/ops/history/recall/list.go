@@ -14,7 +14,8 @@ import (
 )
 
 // maxCandidates bounds the changes that List keeps, and so those about which it asks the server.
-const maxCandidates = 10_000
+// Only tests change it.
+var maxCandidates = 10_000
 
 // An Entry is a change, without its data and ACL, and its author.
 type Entry struct {
@@ -33,9 +34,22 @@ type Page struct {
 // Limits end a Page, at the end of a transaction, once it has reached either of them.
 type Limits struct{ Changes, Transactions int }
 
-// List returns the last changes that q and the filter select. It reads older logs only if the
-// newer ones do not fill the page.
+// maxPasses bounds how often List reads on because the session may read none of the candidates now.
+const maxPasses = 5
+
+// List returns the last changes that q and the filter select. An empty page can still have older ones.
 func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
+	for pass := 1; ; pass++ {
+		page, err := r.listRecent(ctx, q, filter, limits)
+		if err != nil || len(page.Entries) > 0 || page.Older == 0 || len(page.Gaps) > 0 || pass == maxPasses {
+			return page, err
+		}
+		q.Until = past.AtZxid(page.Older).Before()
+	}
+}
+
+// listRecent is one pass of List. It reads older logs only if the newer ones do not fill the page.
+func (r *Reader) listRecent(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
 	warnings := len(r.Warnings)
 	for _, since := range r.files.RecentStarts(ctx, q) {
 		page, err := r.list(ctx, q, since, filter, limits)

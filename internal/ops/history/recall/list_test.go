@@ -192,3 +192,21 @@ func TestACLChangeAfterTheClockWentBack(t *testing.T) {
 		}
 	})
 }
+
+func TestListReadsPastChangesThatAreNowUnreadable(t *testing.T) {
+	recall.LimitCandidates(t, 10)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newAgedSite(t)
+		for _, path := range []string{"/app", "/app/busy"} {
+			_, err := s.ann.Create(t.Context(), path, nil, zk.OpenACL, 0)
+			must(t, err)
+		}
+		want := s.set("/app", 1)[0]
+		s.set("/app/busy", 25)
+		_, err := s.ann.SetACL(t.Context(), "/app/busy", zk.CreatorAllACL, zk.AnyVersion)
+		must(t, err)
+		if got, _ := s.page("/app", past.Moment{}); !slices.Contains(got, want) {
+			t.Errorf("got the changes %v, want %v", got, want)
+		}
+	})
+}

@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
 	"paddock/internal/test/testnet"
@@ -127,7 +128,7 @@ func TestUndoOfAParentBelowAListedZnode(t *testing.T) {
 		must(t, err)
 		r := new(recall.Archive).Reader(files, server.Connect(), subtree.Rights{})
 		r.Subtrees = acl.NewSubtrees([]string{"/*", "/shop/a/public"})
-		_, err = r.Undo(ctx, past.Query{Path: "/shop/a/public", Since: past.AtZxid(since)}, false, false)
+		_, err = r.Undo(ctx, past.Query{Path: "/shop/a/public", Since: past.AtZxid(since)}, undo.Kinds{}, false)
 		if !errors.Is(err, zk.ErrNoAuth) {
 			t.Errorf("got %v, want a refusal", err)
 		}

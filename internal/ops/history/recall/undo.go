@@ -11,16 +11,20 @@ import (
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
+	"paddock/proto"
 	"paddock/zk"
 )
 
 // Undo plans to bring back the deleted znodes that q selects and that the session could read at their deletion.
-// With values it also plans to take back the changes of values that the session could read. For merge, see undo.Options.
+// It also plans to take back the changes of the given kinds that the session could read. For merge, see undo.Options.
 // It returns undo.ErrChangedAgain if later changes leave nothing to write.
-func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool) (*undo.Plan, error) {
+func (r *Reader) Undo(ctx context.Context, q past.Query, kinds undo.Kinds, merge bool) (*undo.Plan, error) {
 	closed := closedZnodes{}
-	target, err := r.undoTarget(ctx, q, values, closed)
+	target, err := r.undoTarget(ctx, q, kinds, closed)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkSessions(q, target); err != nil {
 		return nil, err
 	}
 	options := undo.Options{Digests: r.rights.Digests, Old: r.rights.Old, NoFlags: true, Merge: merge,
@@ -40,8 +44,29 @@ func (r *Reader) Undo(ctx context.Context, q past.Query, values, merge bool) (*u
 		return nil, fmt.Errorf("%s: %w, so nothing was written", left[i].Path, undo.ErrChangedAgain)
 	}
 	r.Warnings = slices.Concat(r.Warnings, plan.Warnings(), describeLeft(left))
+	if at := plan.Forbidden(ctx); at != "" {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the ACL of %s does not seem to allow these writes: "+
+			"add the credentials of a user whom it allows", at))
+	}
 	plan.Notes = append(plan.Notes, restartAdvice(target)...)
 	return plan, nil
+}
+
+// ErrUnknownSession means that a query names a session that has none of the changes to revert.
+var ErrUnknownSession = errors.New("made no change that you may read and undo in that subtree and time")
+
+// checkSessions finds a mistyped ID. Unlike [undo.Target.Unmatched], it reveals nothing about hidden znodes.
+func checkSessions(q past.Query, target *undo.Target) error {
+	found := map[int64]bool{}
+	for _, s := range target.Sessions() {
+		found[int64(s.ID)] = true
+	}
+	for _, id := range q.Sessions {
+		if !found[id] {
+			return fmt.Errorf("session %s %w", proto.SessionID(id), ErrUnknownSession)
+		}
+	}
+	return nil
 }
 
 // describeLeft returns a warning for each of the first paths, and counts the others.
@@ -58,7 +83,7 @@ func describeLeft(left []undo.Left) (warnings []string) {
 
 // UndoSessions returns the sessions whose changes Undo would revert.
 func (r *Reader) UndoSessions(ctx context.Context, q past.Query, values bool) ([]undo.Session, past.Authors, error) {
-	target, err := r.undoTarget(ctx, q, values, closedZnodes{})
+	target, err := r.undoTarget(ctx, q, undo.Kinds{Values: values}, closedZnodes{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,10 +100,10 @@ func (r *Reader) couldReadAt(at string, list []zk.ACL, closed closedZnodes) bool
 }
 
 // undoTarget also fills closed.
-func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool,
+func (r *Reader) undoTarget(ctx context.Context, q past.Query, kinds undo.Kinds,
 	closed closedZnodes) (*undo.Target, error) {
 	nothing := undo.ErrNothingDeleted
-	if values {
+	if kinds.Values {
 		nothing = undo.ErrNothingChanged
 	}
 	root := q.Path
@@ -92,7 +117,7 @@ func (r *Reader) undoTarget(ctx context.Context, q past.Query, values bool,
 	}
 	var target *undo.Target
 	err := r.archive.alone(ctx, func() (err error) {
-		target, err = undo.FindWithACLs(ctx, r.files, q, undo.Kinds{Values: values}, noteACL)
+		target, err = undo.FindWithACLs(ctx, r.files, q, kinds, noteACL)
 		return err
 	})
 	if target == nil {
@@ -144,7 +169,7 @@ func (r *Reader) restrict(ctx context.Context, target *undo.Target, closed close
 	}
 	droppedNow, err := target.Restrict(func(at string, _ []zk.ACL) bool { return !refused[at] })
 	if droppedThen || droppedNow {
-		r.files.Warnf("znodes that you may not read are left out")
+		r.files.Warnf("znodes that you may not read are left out, so their changes stay")
 	}
 	return err
 }

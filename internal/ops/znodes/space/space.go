@@ -16,6 +16,8 @@ type Total struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"` // of the data
 	Znodes int64  `json:"znodes"`
+
+	Unreadable int64 `json:"unreadable,omitempty"` // of Znodes; their data and descendants are not counted
 }
 
 // A Counter adds up the znodes of a [subtree.Walk].
@@ -35,6 +37,9 @@ func (c *Counter) Add(n *subtree.Node) {
 	for i := range c.open {
 		c.open[i].Bytes += int64(n.Stat.DataLength)
 		c.open[i].Znodes++
+		if n.Denied != nil {
+			c.open[i].Unreadable++
+		}
 	}
 }
 

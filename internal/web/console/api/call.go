@@ -87,6 +87,12 @@ func (c *Call) Fits(size int) error {
 	return nil
 }
 
+// IsHTTPS reports whether the caller uses HTTPS, if only as far as a proxy.
+func IsHTTPS(r *http.Request) bool {
+	outermost, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
+	return r.TLS != nil || outermost == "https" || strings.HasPrefix(r.Header.Get("Origin"), "https:")
+}
+
 // Query returns a parameter of the URL, or "".
 func (c *Call) Query(name string) string { return c.R.URL.Query().Get(name) }
 

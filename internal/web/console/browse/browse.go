@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/recall"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
@@ -28,20 +29,25 @@ func Routes() []api.Route {
 		{Pattern: "GET /api/v1/owner", Serve: atPath(showOwner)},
 		{Pattern: "GET /api/v1/search", Serve: atPath(searchSubtree), Kind: api.Long},
 		{Pattern: "GET /api/v1/export", Serve: atPath(exportSubtree), Kind: api.Long},
+		{Pattern: "GET /api/v1/moment", Serve: showMoment},
 		{Pattern: "GET /api/v1/history", Serve: atPath(listHistory), Kind: api.Long},
 		{Pattern: "GET /api/v1/history/diff", Serve: atPath(showChange), Kind: api.Long},
 		{Pattern: "GET /api/v1/history/undo-sessions", Serve: atPath(listUndoSessions), Kind: api.Long},
 		{Pattern: "POST /api/v1/znode", Serve: withBody(create), Writes: true},
 		{Pattern: "PUT /api/v1/znode", Serve: withBody(save), Writes: true, MaxBody: 4 * value.MaxUnpacked},
 		{Pattern: "PUT /api/v1/acl", Serve: withBody(saveACL), Writes: true},
+		{Pattern: "POST /api/v1/acl/subtree", Serve: withBody(saveSubtreeACL), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/merge/text", Serve: withBody(mergeTexts), Writes: true, MaxBody: 4 * value.MaxUnpacked},
 		{Pattern: "POST /api/v1/merge/acl", Serve: withBody(mergeACLs), Writes: true},
 		{Pattern: "POST /api/v1/delete", Serve: withBody(deleteSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/copy", Serve: withBody(copySubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport,
-			Params: []string{"target", "existing", "noAcl", "noCounters", "dropHighCounters", "dryRun", "fingerprint"}},
+			Params: []string{"target", "existing", "noAcl", "noCounters", "dropHighCounters", "maxRaise", "prune",
+				"dryRun", "fingerprint"}},
 		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoChanges), Writes: true, Kind: api.Long},
+		{Pattern: "POST /api/v1/history/undo-transaction", Serve: withBody(undoTransaction), Writes: true,
+			Kind: api.Long},
 		{Pattern: "POST /api/v1/history/undo-acl", Serve: withBody(undoACL), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/history/restore", Serve: withBody(restoreValue), Writes: true, Kind: api.Long},
 	}
@@ -60,7 +66,7 @@ func withSession(serve func(request) error) func(*api.Call) error {
 			return err
 		}
 		r := request{call, c}
-		return r.explainNoAuth(explain(serve(r)))
+		return r.ExplainNoAuth(c, explain(serve(r)))
 	}
 }
 
@@ -95,6 +101,10 @@ func explain(err error) error {
 	case errors.Is(err, undo.ErrChangedAgain):
 		return as(http.StatusConflict, "Differs",
 			"To overwrite the later change, view the znode as it was before and choose Restore this value.")
+	case errors.Is(err, recall.ErrUnknownSession):
+		return badRequest(err)
+	case errors.Is(err, recall.ErrExposed):
+		return as(http.StatusConflict, "Refused", "")
 	case errors.Is(err, memlimit.ErrLow):
 		return as(http.StatusServiceUnavailable, "Unavailable", "Run the console where it has as much memory as a server.")
 	case errors.Is(err, subtree.ErrDiffers):
@@ -102,8 +112,8 @@ func explain(err error) error {
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
 	case errors.As(err, new(*subtree.CounterError)):
-		return as(http.StatusConflict, "Refused", "To continue, choose to drop the sequence counters that cannot "+
-			"be kept. Their numbers may then repeat, which can lose data.")
+		return as(http.StatusConflict, "Refused", "To continue, raise the limit, or choose to drop the sequence "+
+			"counters that cannot be kept. Their numbers may then repeat, which can lose data.")
 	case errors.Is(err, subtree.ErrHiddenProtection):
 		return as(http.StatusConflict, "Refused", "Add credentials that have that permission.")
 	case errors.As(err, new(*subtree.AnonymousError)):
@@ -131,14 +141,4 @@ func badRequest(err error) error {
 		return api.BadRequest("%v", err)
 	}
 	return nil
-}
-
-// moment parses text, where "" is now.
-func moment(name, text string) (m past.Moment, err error) {
-	if text != "" {
-		if err := m.Set(text); err != nil {
-			return m, api.BadRequest("%s: %v", name, err)
-		}
-	}
-	return m, nil
 }

@@ -26,7 +26,7 @@ func (r request) history() (*recall.Reader, error) {
 
 // at returns the moment of the parameter "at", and a reader for it.
 func (r request) at() (past.Moment, *recall.Reader, error) {
-	m, err := moment("at", r.Query("at"))
+	m, err := moment(r.Call, "at", r.Query("at"))
 	if err != nil {
 		return m, nil, err
 	}
@@ -42,9 +42,9 @@ type selection struct {
 	Session string `json:"session"`
 }
 
-func (s selection) parse() (past.Query, error) {
-	since, err1 := moment("since", s.Since)
-	until, err2 := moment("until", s.Until)
+func (s selection) parse(r request) (past.Query, error) {
+	since, err1 := moment(r.Call, "since", s.Since)
+	until, err2 := moment(r.Call, "until", s.Until)
 	q := past.Query{Path: s.Path, Since: since, Until: until}
 	if s.Session != "" && q.SetSession(s.Session) != nil {
 		return q, api.BadRequest("session must be an id such as 0x1000a2b")
@@ -126,7 +126,7 @@ func (r request) authors() func(past.Change, past.Author) past.Author {
 }
 
 func listHistory(r request, root string) error {
-	q, err1 := selection{root, r.Query("since"), r.Query("until"), r.Query("session")}.parse()
+	q, err1 := selection{root, r.Query("since"), r.Query("until"), r.Query("session")}.parse(r)
 	limit, err2 := r.Int("limit", 100, 1, 1000)
 	transactions, err3 := r.Int("transactions", limit, 1, 1000)
 	filter, err4 := r.filter()

@@ -213,8 +213,9 @@ func TestOldSecretsAreNotRestored(t *testing.T) {
 			restore, undo := object{"path": path, "at": since + "^", "dryRun": true}, object{"path": path, "since": since, "values": true, "dryRun": true}
 			s.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusForbidden)
 			s.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusNotFound, "NothingDeleted")
-			s.ann.Do("POST", "/api/v1/history/restore", restore).Want(http.StatusOK, "secret")
+			status := map[string]int{"/opened": http.StatusConflict, "/closed": http.StatusOK}[path]
 			want := map[string]string{"/opened": "close the ACL of /opened", "/closed": "secret"}[path]
+			s.ann.Do("POST", "/api/v1/history/restore", restore).Want(status, want)
 			s.ann.Do("POST", "/api/v1/history/undo", undo).Want(http.StatusOK, want)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
+	"paddock/zk"
 )
 
 // A report names at most maxListed changes. At most maxDiffs of them have a diff.
@@ -36,6 +37,7 @@ type report struct {
 	Notes    []string `json:"notes,omitempty"`
 
 	counts map[subtree.Action]int
+	diffs  int
 	sum    hash.Hash
 }
 
@@ -57,14 +59,31 @@ func (p *report) add(c subtree.Change) {
 	fmt.Fprintln(p.sum, c) // with its versions: a znode that was created again is another one
 }
 
+// relyOn makes the fingerprint depend on more than the list of changes.
+func (p *report) relyOn(data []byte, list []zk.ACL) {
+	fmt.Fprintf(p.sum, "%x %v\n", sha256.Sum256(data), list)
+}
+
+// wantsDiff reports whether the last change is listed, and may have a diff.
+func (p *report) wantsDiff() bool { return p.Total <= maxListed && p.diffs < maxDiffs }
+
+// showDiff gives the last change a diff.
+func (p *report) showDiff(diff value.Diff) {
+	p.Changes[p.Total-1].Diff = &diff
+	p.diffs++
+}
+
 // addValue adds a change that replaces a value.
 func (p *report) addValue(c subtree.Change, present, planned []byte) {
 	p.add(c)
-	fmt.Fprintf(p.sum, "%x\n", sha256.Sum256(planned)) // an age names another moment a little later
-	if p.Total <= maxListed && p.counts[c.Action] <= maxDiffs {
-		diff := value.CompareIndented(value.Open(present, value.View{}), value.Open(planned, value.View{}))
-		p.Changes[p.Total-1].Diff = &diff
+	p.relyOn(planned, nil) // an age names another moment a little later
+	if p.wantsDiff() {
+		p.showDiff(compareValues(present, planned))
 	}
+}
+
+func compareValues(present, planned []byte) value.Diff {
+	return value.CompareIndented(value.Open(present, value.View{}), value.Open(planned, value.View{}))
 }
 
 var actionWords = []struct {
@@ -83,6 +102,9 @@ func (r request) carryOut(p *report, asked consent, write func() error) error {
 	p.consent = consent{asked.DryRun, fmt.Sprintf("%.12x", p.sum.Sum(nil))}
 	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint {
 		return changed(nil)
+	}
+	if n := p.counts[subtree.Set] + p.counts[subtree.SetACL]; n > p.diffs && p.DryRun {
+		p.Notes = append(p.Notes, fmt.Sprintf("only %d of the %d replaced values and ACLs have a diff", p.diffs, n))
 	}
 	var parts []string
 	for _, w := range actionWords {

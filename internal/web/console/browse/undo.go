@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/history/past"
@@ -18,6 +19,7 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -29,11 +31,17 @@ type undoing struct {
 	Sessions []string `json:"sessions"`
 }
 
-func (s selection) parseUndo() (past.Query, error) {
+type transactionUndoing struct {
+	consent
+	Path string `json:"path"`
+	Zxid string `json:"zxid"`
+}
+
+func (s selection) parseUndo(r request) (past.Query, error) {
 	if err := undo.CheckPath(s.Path); err != nil {
 		return past.Query{}, badRequest(err)
 	}
-	q, err := s.parse()
+	q, err := s.parse(r)
 	if err == nil && q.Since.IsLatest() {
 		return q, api.BadRequest("since must name a past point in time")
 	}
@@ -57,20 +65,61 @@ func (b *undoing) narrow(q *past.Query) error {
 }
 
 func undoChanges(r request, b *undoing) error {
-	q, err1 := b.parseUndo()
+	q, err1 := b.parseUndo(r)
 	err2 := b.narrow(&q)
 	history, err3 := r.history()
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return err
 	}
-	plan, err := history.Undo(r.Context(), q, b.Values, b.Merge)
-	if e, ok := errors.AsType[*undo.RepeatError](err); ok {
-		return api.Errorf(http.StatusConflict, "Refused", "%v", err).WithHint("Run: " + r.undoCommand(b, q, e))
+	kinds := undo.Kinds{Values: b.Values}
+	plan, err := history.Undo(r.Context(), q, kinds, b.Merge)
+	if err != nil {
+		return r.undoRefusal(err, q, kinds)
+	}
+	r.Subject = b.Path
+	return r.revert(plan, history.Warnings, b.consent)
+}
+
+// undoTransaction reverts all of one transaction, whichever part of it the caller has seen.
+func undoTransaction(r request, b *transactionUndoing) error {
+	z, err1 := past.ParseZxid(b.Zxid)
+	history, err2 := r.history()
+	if err := cmp.Or(undo.CheckPath(b.Path), err1); err != nil {
+		return badRequest(err)
+	}
+	if err2 != nil {
+		return err2
+	}
+	var plan *undo.Plan
+	q, kinds, err := history.Transaction(r.Context(), b.Path, z)
+	if err == nil {
+		plan, err = history.Undo(r.Context(), q, kinds, true)
+	}
+	if errors.Is(err, undo.ErrNothingDeleted) { // its text would reveal the path of a hidden transaction
+		return api.Errorf(http.StatusNotFound, "NothingDeleted", "transaction %s has no change that you may read "+
+			"and undo", z).WithHint("Only their owners can recreate ephemeral znodes.")
 	}
 	if err != nil {
-		return refusal(err)
+		return r.undoRefusal(err, q, kinds)
 	}
-	p := newReport(history.Warnings...)
+	if from, to := plan.Moments(); from.Zxid != to.Zxid {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("this includes the earlier transactions of the same recursive "+
+			"deletion, which took %s", to.Time.Sub(from.Time).Round(time.Millisecond)))
+	}
+	r.Subject = q.Path
+	return r.revert(plan, history.Warnings, b.consent)
+}
+
+func (r request) undoRefusal(err error, q past.Query, kinds undo.Kinds) error {
+	if e, ok := errors.AsType[*undo.RepeatError](err); ok {
+		return api.Errorf(http.StatusConflict, "Refused", "%v", err).WithHint("Run: " + r.undoCommand(q, kinds, e))
+	}
+	return refusal(err)
+}
+
+// revert carries out the plan of an undo.
+func (r request) revert(plan *undo.Plan, warnings []string, asked consent) error {
+	p := newReport(warnings...)
 	p.Notes = plan.Notes
 	for _, c := range plan.Changes() {
 		if c.Action == subtree.Set {
@@ -80,27 +129,33 @@ func undoChanges(r request, b *undoing) error {
 			p.add(c)
 		}
 	}
-	r.Subject = b.Path
-	return r.carryOut(p, b.consent, func() error {
+	return r.carryOut(p, asked, func() error {
 		if err := plan.Apply(r.steadily()); err != nil {
-			return stopped("%v", err)
+			return stopped("%v", err).WithHint(api.ErrorOf(r.ExplainNoAuth(r.client, err)).Hint)
 		}
 		return nil
 	})
 }
 
 // undoCommand returns the command line for an undo that the console has refused. It has no credentials.
-func (r request) undoCommand(b *undoing, q past.Query, refused *undo.RepeatError) string {
+func (r request) undoCommand(q past.Query, kinds undo.Kinds, refused *undo.RepeatError) string {
 	chroot := r.client.Chroot()
 	words := []string{"paddock", "undo", path.Join(chroot, q.Path), "--since", q.Since.String()}
 	if !q.Until.IsLatest() {
 		words = append(words, "--until", q.Until.String())
 	}
-	if sessions := cmp.Or(b.Session, strings.Join(b.Sessions, ",")); sessions != "" {
-		words = append(words, "--session", sessions)
+	var sessions []string
+	for _, id := range q.Sessions {
+		sessions = append(sessions, proto.SessionID(id).String())
 	}
-	if b.Values {
+	if sessions != nil {
+		words = append(words, "--session", strings.Join(sessions, ","))
+	}
+	if kinds.Values {
 		words = append(words, "--values")
+	}
+	if kinds.Creates {
+		words = append(words, "--creates")
 	}
 	servers := strings.TrimSuffix(r.Ensemble.Login.Servers, chroot)
 	words = append(words, "-i", "--from", r.Ensemble.From, "--server", servers)
@@ -123,7 +178,7 @@ type restoring struct {
 
 // restoreValue gives one znode the bytes that it had at a moment, whatever has happened to it since.
 func restoreValue(r request, b *restoring) error {
-	m, err1 := moment("at", b.At)
+	m, err1 := moment(r.Call, "at", b.At)
 	history, err2 := r.history()
 	if err := cmp.Or(badRequest(undo.CheckPath(b.Path)), err1, err2); err != nil {
 		return err
@@ -146,6 +201,9 @@ func restoreValue(r request, b *restoring) error {
 	}
 	p := newReport(history.Warnings...)
 	if !value.Same(present, old) {
+		if err := history.CheckExposure(r.Context(), b.Path, m); err != nil {
+			return err
+		}
 		seen := subtree.Versions{Czxid: stat.Czxid, Data: stat.Version}
 		p.addValue(subtree.Change{Action: subtree.Set, Path: b.Path, Seen: seen}, present, old)
 		if problem := value.Breaks(b.Path, present, old); problem != "" {

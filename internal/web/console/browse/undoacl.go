@@ -15,14 +15,8 @@ import (
 	"paddock/zk"
 )
 
-type aclUndoing struct {
-	consent
-	Path string `json:"path"`
-	Zxid string `json:"zxid"`
-}
-
 // undoACL takes back one setACL. Later changes for other identities stay.
-func undoACL(r request, b *aclUndoing) error {
+func undoACL(r request, b *transactionUndoing) error {
 	z, err1 := past.ParseZxid(b.Zxid)
 	history, err2 := r.history()
 	if err := cmp.Or(badRequest(cmp.Or(undo.CheckPath(b.Path), err1)), err2); err != nil {
@@ -56,7 +50,7 @@ func undoACL(r request, b *aclUndoing) error {
 		if len(diff.Lines) == 0 {
 			diff.Same, diff.Note = false, "The ACLs differ only in a password."
 		}
-		p.Changes[0].Diff = &diff
+		p.showDiff(diff)
 		if !r.keepsControl(planned) {
 			p.Warnings = append(p.Warnings, lockOut)
 		}

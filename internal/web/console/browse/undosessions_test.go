@@ -28,10 +28,10 @@ func TestUndoOfChosenSessions(t *testing.T) {
 		s.Get(list + "?path=/u").Want(http.StatusBadRequest)
 
 		preview(s.Client, route, object{"path": "/u", "since": since}, "3 znodes to create")
-		for _, bad := range [][]string{{}, {"x"}} {
+		for _, bad := range [][]string{{}, {"x"}, {"0x1", id}} {
 			s.Do("POST", route, object{"path": "/u", "since": since, "sessions": bad}).Want(http.StatusBadRequest)
 		}
-		s.Do("POST", route, object{"path": "/u", "since": since, "sessions": []string{"0x1", id}}).Want(http.StatusOK)
+		s.Do("POST", route, object{"path": "/u", "since": since, "sessions": []string{id}}).Want(http.StatusOK)
 		s.want("/u/a", "1")
 		s.want("/u/job", missing)
 

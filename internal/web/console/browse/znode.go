@@ -27,7 +27,9 @@ type shownZnode struct {
 	Value     value.Shown `json:"value"`
 	At        *point      `json:"at,omitempty"`
 
-	ListedAncestor string `json:"listedAncestor,omitempty"`
+	ListedAncestor  string   `json:"listedAncestor,omitempty"`
+	SubtreesUnknown bool     `json:"subtreesUnknown,omitempty"`
+	Warnings        []string `json:"warnings,omitempty"`
 }
 
 type point struct {
@@ -49,8 +51,9 @@ func showZnode(r request, at string) error {
 		return err
 	}
 	z, when := new(past.Znode), (*point)(nil)
+	var warnings []string
 	if r.Query("at") != "" {
-		z, when, err = r.pastZnode(at)
+		z, when, warnings, err = r.pastZnode(at)
 	} else if z.Data, z.Stat, err = r.client.Get(r.Context(), at); err == nil {
 		var later zk.Stat
 		z.ACL, later, err = r.client.GetACL(r.Context(), at)
@@ -64,18 +67,22 @@ func showZnode(r request, at string) error {
 	if indent {
 		show = v.ShowIndented
 	}
-	listed, _ := r.listedAncestor(at)
+	listed, known := r.ListedAncestor(r.client, at)
+	mayBeLimited := !known && path.Dir(path.Join(r.client.Chroot(), at)) != "/"
 	return r.JSON(shownZnode{at, value.Label(path.Base(at)), z.Stat.EphemeralOwner != 0, znode.StatOf(z.Stat),
-		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when, listed})
+		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when, listed, mayBeLimited, warnings})
 }
 
-func (r request) pastZnode(at string) (*past.Znode, *point, error) {
+func (r request) pastZnode(at string) (*past.Znode, *point, []string, error) {
 	m, history, err := r.at()
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	z, p, err := history.Znode(r.Context(), at, m)
-	return z, new(pointOf(p)), err
+	if p.Zxid == 0 {
+		history.Warnings = append(history.Warnings, "that is before the first transaction, so the tree is empty")
+	}
+	return z, new(pointOf(p)), history.Warnings, err
 }
 
 // A fact is a part of a Stat in words.

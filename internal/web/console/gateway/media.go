@@ -91,7 +91,7 @@ func (f form) send(c *api.Call, status int, v any) error {
 
 // root returns the absolute URL before the route's pattern.
 func root(c *api.Call) string {
-	if c.R.TLS != nil || c.R.Header.Get("X-Forwarded-Proto") == "https" {
+	if api.IsHTTPS(c.R) {
 		return "https://" + c.R.Host + c.Prefix
 	}
 	return "http://" + c.R.Host + c.Prefix

@@ -4,6 +4,7 @@ package operate
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -79,20 +80,38 @@ type report struct {
 	Time time.Time `json:"time"`
 	*doctor.Report
 	Config string `json:"config,omitempty"` // the zoo.cfg of --from, for the command that examines the files
+
+	states string // of the members, before the examination
+}
+
+// states sums up what the doctor's advice depends on.
+func (v overview) states() (text string) {
+	for _, m := range v.Members {
+		text += fmt.Sprintln(m.Addr, m.State, m.Mode)
+	}
+	return text
 }
 
 // doctor gives the doctor no files, even with --from: their findings are not for every client,
 // and their checks load the server's disk.
 func (o *Operator) doctor(c *api.Call) error {
 	s := o.of(c.Ensemble)
-	v, err := s.report.get(c.Context(), freshDoctor, func(ctx context.Context) (report, error) {
+	now, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
+	if err != nil {
+		return err
+	}
+	examine := func(ctx context.Context) (report, error) {
 		r, err := s.members(ctx)
 		if err != nil {
 			return report{}, err
 		}
 		found, err := doctor.Examine(ctx, doctor.Options{Addrs: r.Addrs(), Client: s.Words()})
-		return report{time.Now().UTC(), found, s.configFile()}, err
-	})
+		return report{time.Now().UTC(), found, s.configFile(), now.states()}, err
+	}
+	v, err := s.report.get(c.Context(), freshDoctor, examine)
+	if err == nil && v.states != now.states() { // its advice would contradict the list of members
+		v, err = s.report.get(c.Context(), 0, examine)
+	}
 	if err != nil {
 		return err
 	}

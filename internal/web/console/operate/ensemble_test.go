@@ -132,7 +132,7 @@ func TestLoadAndSpaceInAChroot(t *testing.T) {
 		lines := strings.Split(strings.TrimSpace(c.Get("/api/v1/space?path=/&depth=1").Want(http.StatusOK, `"done":true`).Body), "\n")
 		var last struct{ Area space.Area }
 		must(t, json.Unmarshal([]byte(lines[len(lines)-1]), &last))
-		if got := fmt.Sprint(last.Area); got != "{{/ 15 3} [{{/hot 10 2} [] 0}] 0}" {
+		if got := fmt.Sprint(last.Area); got != "{{/ 15 3 0} [{{/hot 10 2 0} [] 0}] 0}" {
 			t.Errorf("the map is %s", got)
 		}
 		c.Get("/api/v1/space?path=/apple").Want(http.StatusNotFound)
@@ -183,5 +183,17 @@ func TestSlowMapOfSpaceArrivesInSteps(t *testing.T) {
 		if first, _, _ := strings.Cut(body, "\n"); strings.Contains(first, `"done":true`) {
 			t.Errorf("no map has come before the last: %s", body)
 		}
+	})
+}
+
+func TestTheDoctorFollowsTheMembers(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := startEnsemble(t)
+		leader := e.Leader()
+		c := consoletest.For(t, e.Addr(), "")
+		c.Get("/api/v1/doctor").Want(http.StatusOK)
+		e.Server(leader%3 + 1).Stop()
+		time.Sleep(time.Second) // the list of members is then new, and the report is not
+		c.Get("/api/v1/doctor").Want(http.StatusOK, "does not respond")
 	})
 }

@@ -100,7 +100,7 @@ func measureSpace(c *api.Call) error {
 		return send()
 	})
 	if !begun {
-		return err
+		return c.ExplainNoAuth(session, err)
 	}
 	if line.Done = err == nil; err != nil {
 		line.Error = api.ErrorOf(err)

@@ -4,15 +4,11 @@ package operate
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
-	"paddock/internal/data/session"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/probe/control"
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/web/console/api"
 	"paddock/internal/web/console/locks"
@@ -118,7 +114,7 @@ func (o *Operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result,
 		EndHint string   `json:"endHint,omitempty"`
 	}{Notes: []string{}}
 	if answer.Result, err = read(client); err != nil {
-		return err
+		return c.ExplainNoAuth(client, err)
 	}
 	s := o.of(c.Ensemble)
 	answer.EndHint = s.endHint(c.Context())
@@ -143,61 +139,4 @@ func (o *Operator) answerLocks(c *api.Call, read func(*zk.Client) (locks.Result,
 		}
 	}
 	return c.JSON(answer)
-}
-
-// endSession offers the admin server the caller's digests, one at a time. It never claims the
-// console's address or certificate, which may be an operator's. Without digests it claims one that no
-// ACL has, which any client could send too. An open ensemble takes it.
-func (o *Operator) endSession(c *api.Call) error {
-	dryRun, err := c.Bool("dryRun")
-	if err != nil {
-		return err
-	}
-	id, err := session.ParseID(c.R.PathValue("session"))
-	if err != nil {
-		return api.BadRequest("%v", err)
-	}
-	if len(c.Ensemble.Admin) == 0 {
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "the console knows no admin server of the ensemble %s", c.Ensemble.Name).
-			WithHint(o.of(c.Ensemble).endHint(c.Context()))
-	}
-	digests := c.Digests()
-	if slices.Reverse(digests); len(digests) == 0 {
-		digests = []string{"console:" + rand.Text()}
-	}
-	for _, digest := range digests {
-		admin := control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest, TLS: c.Ensemble.Login.TLS(), Dial: c.Ensemble.Login.NetDial()}
-		end := admin.EndSession
-		if dryRun {
-			end = admin.WouldEnd
-		}
-		var ended control.Ended
-		if ended, err = end(c.Context(), id); err == nil {
-			if !dryRun {
-				c.Log.Warn("a console user ended a session", "ensemble", c.Ensemble.Name, "session", id, "by", c.Who)
-			}
-			return c.JSON(ended)
-		} else if !control.Unauthorized(err) {
-			break
-		}
-	}
-	return adminError(err)
-}
-
-func adminError(err error) error {
-	refusal, refused := errors.AsType[*control.Refusal](err)
-	switch {
-	case control.Unauthorized(err):
-		return api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
-			WithHint("Under Credentials, add the login of a user in admin.operators.")
-	case errors.Is(err, control.ErrNotPaddock):
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint(hintApache)
-	case refused && refusal.Status == http.StatusNotFound:
-		return api.Errorf(http.StatusNotFound, "NoSession", "%v", err)
-	case refused && refusal.Status == http.StatusServiceUnavailable:
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint("Set admin.control.enabled=true in zoo.cfg.")
-	case refused:
-		return unavailable(err)
-	}
-	return unavailable(err).WithHint("Check --admin. An admin server listens only on loopback unless admin.serverAddress is set.")
 }

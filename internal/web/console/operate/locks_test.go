@@ -238,3 +238,25 @@ func TestApacheIsNotAdvisedAnAdminServer(t *testing.T) {
 		c.Do("DELETE", "/api/v1/sessions/0x1f", nil).Want(http.StatusNotImplemented, "JMX")
 	})
 }
+
+func TestEndSessionRechecksItsPreview(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options(nil))
+		c, holder := withAdmin(t, s, console.Options{}), servertest.Connect(t, s.Addr())
+		hold(t, holder, "/job")
+		var seen struct {
+			Fingerprint string
+			Paths       []string
+		}
+		target := sessionURL(holder) + "?lock=/job"
+		c.Do("DELETE", target+"&dryRun=true", nil).Into(&seen)
+		hold(t, holder, "/other")
+		c.Do("DELETE", target+"&fingerprint="+seen.Fingerprint, nil).Want(http.StatusConflict, "Changed")
+		must(t, holder.Delete(t.Context(), seen.Paths[0], zk.AnyVersion))
+		c.Do("DELETE", target, nil).Want(http.StatusConflict, "NoHolder")
+
+		target = sessionURL(holder) + "?lock=/other"
+		c.Do("DELETE", target+"&dryRun=true", nil).Into(&seen)
+		c.Do("DELETE", target+"&fingerprint="+seen.Fingerprint, nil).Want(http.StatusOK, `"ephemerals":1`)
+	})
+}

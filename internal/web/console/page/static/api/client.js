@@ -2,7 +2,8 @@
 
 // Calls the console's API. The types come from openapi.yaml, so tsc refuses a route or a field that it does not describe.
 
-import { Failure } from './failure.js';
+import { bound } from './binding.js';
+import { Failure, isOutage } from './failure.js';
 
 /** @import { components, paths } from 'openapi' */
 /** @typedef {components['schemas']} Schemas */
@@ -34,15 +35,14 @@ import { Failure } from './failure.js';
 export const failures = new EventTarget();
 
 /**
- * Returns the URL of a route, for the ensemble that the page's address names.
+ * Returns the URL of a route, for the ensemble that the page is bound to.
  * @param {string} route
  * @param {Record<string, string>} [params] The values for the braces in the route.
  * @param {object} [query]
  */
 function urlOf(route, params, query) {
   const url = new URL(`.${route.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params?.[name] ?? ''))}`, document.baseURI);
-  const ensemble = new URLSearchParams(location.search).get('ensemble');
-  for (const [name, value] of Object.entries({ ensemble, ...query })) {
+  for (const [name, value] of Object.entries({ ensemble: bound.ensemble?.name, ...query })) {
     for (const one of [value ?? []].flat()) url.searchParams.append(name, String(one));
   }
   return url;
@@ -60,7 +60,11 @@ export async function send(method, route, { params, query, body, signal } = {}) 
   const json = body !== undefined && !(body instanceof Blob);
   const response = await transfer(signal, fetch(urlOf(route, params, query), {
     method: method.toUpperCase(),
-    headers: json ? { 'Content-Type': 'application/json' } : {},
+    headers: {
+      'X-Console-Binding': bound.ensemble?.binding ?? '',
+      'X-Time-Zone': Intl.DateTimeFormat().resolvedOptions().timeZone,
+      ...(json && { 'Content-Type': 'application/json' }),
+    },
     body: body instanceof Blob ? body : JSON.stringify(body),
     signal,
   }));
@@ -80,8 +84,26 @@ export async function send(method, route, { params, query, body, signal } = {}) 
  * @returns {Promise<Answer<paths[R][M]>>}
  */
 export async function call(method, route, request = {}) {
-  const response = await send(method, route, request);
-  return JSON.parse((await transfer(request.signal, response.text())) || 'null');
+  try {
+    const response = await send(method, route, request);
+    return JSON.parse((await transfer(request.signal, response.text())) || 'null');
+  } catch (error) {
+    if (error instanceof Failure && isOutage(error) && writes(method, route, request)) {
+      error.hint = `The change may have been made, so check before you try again. ${error.hint ?? ''}`;
+    }
+    throw error;
+  }
+}
+
+/**
+ * Reports whether a call changes znodes or servers.
+ * @param {Method} method
+ * @param {string} route
+ * @param {{query?: unknown, body?: unknown}} request
+ */
+function writes(method, route, { query, body }) {
+  const isPreview = [query, body].some((part) => Object(part).dryRun);
+  return method !== 'get' && !isPreview && !/\/(merge|locks|login|credentials|name)\b/.test(route);
 }
 
 /**

@@ -4,6 +4,7 @@
 
 import { call } from '../api/client.js';
 import { describe } from '../api/failure.js';
+import { healthOf } from '../frame/health.js';
 import { h } from '../lib/dom.js';
 import { count, sentence } from '../lib/format.js';
 import { Chart } from '../ui/chart.js';
@@ -50,10 +51,8 @@ export function open({ signal, writable }) {
   /** @type {string[]} */
   let doctorAsks = [];
   let lackedWords = false;
-  /** @type {number | undefined} */
-  let wereReady;
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let nextExamination;
+  /** @type {string | undefined} */
+  let lastStates;
   handOver.hidden = true;
 
   const again = live(body, signal, 1000, async (visible) => {
@@ -69,17 +68,16 @@ export function open({ signal, writable }) {
       })));
     }
     board.hidden = false;
-    handOver.hidden = !writable || members.length < 2;
-    const ready = members.filter(({ state }) => state === 'ready').length;
-    const lacksWords = notes.some(asksForWord) || (lackedWords && ready < members.length); // a member that restarts asks for nothing
-    // The doctor's old report would keep the notice on the page, or hide an outage. The API caches that report for 5 s.
-    if ((lackedWords && !lacksWords) || ready !== (wereReady ?? ready)) {
-      clearTimeout(nextExamination);
-      nextExamination = setTimeout(doctor.examine, 5000);
-    }
+    handOver.hidden = !writable || members.length < 2 || !members.some(({ paddock }) => paddock);
+    const health = healthOf(members);
+    const lacksWords = notes.some(asksForWord) || (lackedWords && health.tone !== 'good'); // a member that restarts asks for nothing
+    const states = members.map(({ address, state, mode }) => `${address} ${state} ${mode}`).join();
+    if (states !== (lastStates ?? states)) doctor.examine();
+    // The doctor's old report would keep the notice on the page. The API caches that report for 5 s.
+    if (lackedWords && !lacksWords) setTimeout(doctor.examine, 5000);
     lackedWords = lacksWords;
-    wereReady = ready;
-    verdict.replaceChildren(badge(`${ready} of ${members.length} ready`, ready === members.length ? 'good' : ready > 0 ? 'warning' : 'bad'));
+    lastStates = states;
+    verdict.replaceChildren(badge(health.count, health.tone));
     return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', null, memberTable(members))];
   });
   const doctor = doctorCard(signal, (asks) => (doctorAsks = asks));
@@ -102,9 +100,9 @@ function memberTable(members) {
     { title: 'Role', cell: ({ state, mode }) => (state === 'ready'
       ? badge(mode ?? state, mode === 'leader' || mode === 'standalone' ? 'good' : 'plain')
       : badge(mode ?? state.replace('-', ' '), state === 'down' ? 'bad' : 'warning')) },
+    number('Lag', 'lag'),
     { title: 'Version', class: 'wide', cell: ({ version, reason }) => [version, reason && cause(reason)] },
     { title: 'Zxid', class: 'number mono', cell: ({ zxid }) => zxid ?? '–' },
-    number('Lag', 'lag'),
     number('Znodes', 'znodes'),
     number('Connections', 'connections'),
   ], members);

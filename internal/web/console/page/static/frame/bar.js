@@ -2,7 +2,7 @@
 
 // The bar at the top: the ensemble, the pages, and who you are.
 
-import { call } from '../api/client.js';
+import { titleOf } from '../api/binding.js';
 import { h } from '../lib/dom.js';
 import { badge, button, iconButton, select } from '../ui/controls.js';
 import { icon } from '../ui/icons.js';
@@ -10,7 +10,8 @@ import { switchTheme } from '../ui/theme.js';
 import { addressOf, go, here } from './address.js';
 import { indicator } from './connection.js';
 import { editCredentials } from './login.js';
-import { editName, forgetName } from './name.js';
+import { logOut } from './logout.js';
+import { editName } from './name.js';
 import { pages } from './pages.js';
 
 /** @import { Schemas } from '../api/client.js' */
@@ -28,6 +29,7 @@ export function bar(about, context) {
     'aria-label': 'Ensemble', title: ensemble.servers, 'data-key': 'ensemble', onchange: () => go(addressOf(here().page, '/', { ensemble: choice.value })),
   });
   const who = ensemble.credentials.map(({ scheme, user }) => user || scheme).join(', ');
+  const hasLogin = about.loggedIn || about.ensembles.some(({ credentials }) => credentials.length > 0);
 
   // Tree and History show the same znode in two ways, so their links keep it.
   const kept = (/** @type {string} */ other) => ([page, other].every((name) => name === 'tree' || name === 'history') ? path : '/');
@@ -45,16 +47,7 @@ export function bar(about, context) {
       about.name !== undefined && !about.readOnly && h('button', { type: 'button', class: 'button quiet who name', title: 'Your name in History', 'data-key': 'name', onclick: () => editName(about.name ?? '', restart) },
         icon('edit'), h('span', {}, about.name || 'Set name')),
       iconButton('theme', 'Switch between light and dark', switchTheme),
-      about.loggedIn && button('Log out', () => call('delete', '/api/v1/login').finally(forgetName).then(restart, restart), { kind: 'quiet' })),
+      about.user && h('span', { class: 'user muted', title: `Logged in as ${about.user}` }, about.user),
+      hasLogin && button('Log out', () => logOut(restart), { kind: 'quiet' })),
   ];
-}
-
-/**
- * Returns the name of an ensemble, or its first server if the user has given no name.
- * @param {Context['ensemble']} ensemble
- */
-function titleOf({ name, servers, chroot }) {
-  const [first = '', ...others] = servers.split(',');
-  if (name !== 'default') return name;
-  return others.length > 0 ? `${first.split('/')[0]} +${others.length} ${chroot}` : first;
 }

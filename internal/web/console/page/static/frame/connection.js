@@ -1,33 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Says whether the console and a server answer. The pages keep what they last saw, below a banner.
+// Says whether the console responds and the ensemble is ready. The pages keep what they last saw, below a banner.
 
 import { call, failures } from '../api/client.js';
 import { hasCode, isOutage } from '../api/failure.js';
 import { assign, h, refill } from '../lib/dom.js';
 import { sleep, whileVisible } from '../lib/tasks.js';
 import { notice } from '../ui/states.js';
+import { healthOf } from './health.js';
 
 export const indicator = h('div');
 export const banner = h('div', { class: 'outage', role: 'status', hidden: true });
 
 /**
- * Asks a server now and then, and at once after a call has failed on its way.
+ * Follows the session's connection, and the members' states: a server that has lost its quorum can keep its connections.
  * @param {AbortSignal} signal
  */
 export function monitor(signal) {
   let doubt = new AbortController();
-  failures.addEventListener('error', (event) => banner.hidden && outageOf(/** @type {ErrorEvent} */ (event).error) && doubt.abort(), { signal });
-  report('plain', 'Connecting');
+  /** @type {string | undefined} Of the connection. It is undefined until the first response. */
+  let outage;
+  /** @type {ReturnType<typeof healthOf> | undefined} */
+  let health;
+
+  function update() {
+    const problem = health?.problem || outage;
+    // What has failed meanwhile gets another try.
+    if (!problem && !banner.hidden) document.querySelectorAll('button[data-key="retry"]').forEach((retry) => retry.dispatchEvent(new Event('click')));
+    if (problem) report('bad', outage ? 'Disconnected' : 'Not ready', problem);
+    else if (outage === undefined) report('plain', 'Connecting');
+    else if (health?.tone === 'warning') report('warning', health.count);
+    else report('good', 'Connected');
+  }
+
+  failures.addEventListener('error', (event) => !outage && outageOf(/** @type {ErrorEvent} */ (event).error) && doubt.abort(), { signal });
+  update();
   whileVisible(signal, async (visible) => {
     while (!visible.aborted) {
-      const outage = await call('get', '/api/v1/connection', { signal: visible }).then(() => '', outageOf);
+      const news = await call('get', '/api/v1/connection', { signal: visible }).then(() => '', outageOf);
       if (visible.aborted) return;
-      // What has failed meanwhile gets another try.
-      if (!outage && !banner.hidden) document.querySelectorAll('button[data-key="retry"]').forEach((retry) => retry.dispatchEvent(new Event('click')));
-      report(outage ? 'bad' : 'good', outage ? 'Disconnected' : 'Connected', outage);
+      outage = news;
+      update();
       doubt = new AbortController();
       await sleep(outage ? 1000 : 3000, AbortSignal.any([visible, doubt.signal]));
+    }
+  });
+  // This has a loop of its own, because the call above waits for a connection.
+  whileVisible(signal, async (visible) => {
+    while (!visible.aborted) {
+      const news = await call('get', '/api/v1/ensemble', { signal: visible }).catch(() => undefined);
+      if (visible.aborted) return;
+      health = news && healthOf(news.members);
+      update();
+      await sleep(1500, visible);
     }
   });
 }
@@ -40,7 +65,7 @@ function outageOf(error) {
 }
 
 /**
- * @param {'plain' | 'good' | 'bad'} tone
+ * @param {'plain' | 'good' | 'warning' | 'bad'} tone
  * @param {string} state
  */
 function report(tone, state, outage = '') {

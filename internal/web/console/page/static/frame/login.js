@@ -22,7 +22,8 @@ export function loginForm(ways, done) {
   const user = textInput({ required: true, autocomplete: 'username' });
   const password = textInput({ type: 'password', required: true, autocomplete: 'current-password' });
   const fields = h('div', { class: 'stack' });
-  const problem = h('div', { class: 'stack' });
+  const problem = h('div', { class: 'stack' },
+    location.hash === '#old-link' && notice('warning', 'The token in this link is not valid. Use the link that the console printed at its latest start.'));
 
   const offer = (/** @type {string} */ way) => fill(fields, way === 'token'
     ? field('Token', token, 'The console printed a link when it started. Open that link, or paste its token here.')
@@ -34,6 +35,7 @@ export function loginForm(ways, done) {
     const body = token.isConnected ? { token: token.value.trim().replace(/^.*token=/, '') } : { user: user.value, password: password.value };
     try {
       await call('post', '/api/v1/login', { body });
+      history.replaceState(null, '', location.pathname + location.search);
       done();
     } catch (error) {
       fill(problem, notice('bad', describe(error).text));
@@ -60,10 +62,13 @@ export function editCredentials({ ensemble, restart }) {
   const fields = h('div', { class: 'stack' });
   const offer = () => fill(fields, field(scheme.value ? 'User' : 'Scheme name', name), field(scheme.value ? 'Password' : 'Data', secret));
   const problem = h('div', { class: 'stack' });
-  const forget = () => call('delete', '/api/v1/credentials').then(restart, (error) => fill(problem, notice('bad', describe(error).text)));
+  const forget = () => call('delete', '/api/v1/credentials').then(() => {
+    close();
+    restart();
+  }, (error) => fill(problem, notice('bad', describe(error).text)));
 
   offer();
-  openDialog('Credentials', {
+  const close = openDialog('Credentials', {
     content: [
       h('p', { class: 'muted' }, 'You get your own ZooKeeper session, with the permissions of these credentials. A wrong digest password is accepted but grants no access.'),
       ensemble.credentials.length > 0 && h('div', { class: 'row' },

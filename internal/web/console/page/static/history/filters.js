@@ -5,7 +5,7 @@
 import { addressOf, go } from '../frame/address.js';
 import { fill, h } from '../lib/dom.js';
 import { field, iconButton, select, textInput } from '../ui/controls.js';
-import { momentHint, momentOf } from './moment.js';
+import { momentHint } from './moment.js';
 
 /** @import { Address } from '../frame/address.js' */
 /** @import { Change } from './change.js' */
@@ -52,8 +52,8 @@ export function filterForm() {
       hide: [...new Set([...shown.hide, hide.value.replace(/(?<=.)\/$/, '')])],
       op: /** @type {Filter['op']} */ ([kind.value]),
       author: author.value.trim(),
-      since: momentOf(since.value),
-      until: momentOf(until.value),
+      since: since.value.trim(),
+      until: until.value.trim(),
     }));
   }
 

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Moments as people type them.
+// Moments as people type them. Only the API parses them, in the zone that each call sends.
+
+import { call } from '../api/client.js';
+import { dateTime } from '../lib/format.js';
 
 export const momentHint = 'An age such as 90m or 7d, a time such as 2026-01-31 12:00, or a zxid such as 0x1f.';
 
 /**
- * Returns a moment for the API. A time without a zone is the browser's, as are those on the page; the console's zone may differ.
+ * Returns a moment that no longer depends on the clock, and the text that shows it.
  * @param {string} typed
+ * @param {AbortSignal} signal
  */
-export function momentOf(typed) {
-  const [, day, time = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?$/.exec(typed.trim()) ?? [];
-  const local = new Date(`${day}T${time}`);
-  return day && !Number.isNaN(local.getTime()) ? local.toISOString() : typed.trim();
+export async function resolveMoment(typed, signal) {
+  const { moment, time } = await call('get', '/api/v1/moment', { query: { at: typed }, signal });
+  const text = time ? `${moment.endsWith('^') ? 'just before ' : ''}${dateTime(time)}` : moment;
+  return { moment, text: text || 'now' };
 }

@@ -10,9 +10,9 @@ import { sentence } from '../lib/format.js';
 import { latest } from '../lib/tasks.js';
 import { button, card, field, textInput } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
-import { empty, load, notice } from '../ui/states.js';
+import { empty, load, noResults, notice } from '../ui/states.js';
 import { filterForm, filterOf } from './filters.js';
-import { momentHint, momentOf } from './moment.js';
+import { momentHint, resolveMoment } from './moment.js';
 import { transactionRow } from './transaction.js';
 import { undoDeletions } from './undo.js';
 
@@ -68,6 +68,7 @@ async function changes(listing) {
   const { signal, filter } = listing;
   const list = h('ul', { class: 'changes' });
   const warnings = h('div', { class: 'stack' });
+  const none = h('div');
   const footer = h('footer', { class: 'row' });
   const warned = new Set();
   let authorsHint = '';
@@ -85,6 +86,8 @@ async function changes(listing) {
     // A filter by author cannot find the changes of unknown ones.
     const matters = filter.author || page.changes.some(({ session, user, address, loginAddress }) => session && !user && !address && !loginAddress);
     if (page.unknownAuthors && matters) authorsHint = sentence(page.unknownAuthors);
+    const gaps = [page.older && 'The newest changes have none that you can read. There are older ones.', warned.size > 0 && 'See the warnings above.', filter.author && authorsHint];
+    fill(none, list.children.length === 0 && noResults('history', 'No changes', 'No changes that you can read match the filters.', gaps));
     const older = button('Show older changes', () => {
       older.disabled = true;
       more(page.older).catch((error) => {
@@ -96,8 +99,7 @@ async function changes(listing) {
   }
 
   await more(filter.until);
-  const none = list.children.length === 0 && empty('history', 'No changes', 'No changes that you can read match the filters.');
-  return [warnings, card('Changes', h('span', { class: 'muted' }, 'Newest first'), none || list, footer)];
+  return [warnings, card('Changes', h('span', { class: 'muted' }, 'Newest first'), none, list, footer)];
 }
 
 /** @param {string} path */
@@ -107,11 +109,17 @@ function chooseMoment(path) {
   /** @param {AbortSignal} signal */
   async function run(signal) {
     // An age would drift while the user browses, so the address gets its zxid.
-    const at = momentOf(moment.value);
+    const { moment: resolved, text } = await resolveMoment(moment.value, signal);
+    const at = resolved || 'now';
     const root = await call('get', '/api/v1/znode', { query: { path: '/', at }, signal }).catch((error) => {
       if (!hasCode(error, 'NoAuth')) throw error;
     });
-    go(addressOf('tree', path, { at: root?.at?.zxid ?? at }));
+    const view = async () => go(addressOf('tree', path, { at: root?.at?.zxid ?? at }));
+    if (!root?.warnings) return view();
+    return {
+      content: [h('p', {}, `You asked for ${text}.`), root.warnings.map((warning) => notice('warning', sentence(warning)))].flat(),
+      action: { label: 'View anyway', run: view },
+    };
   }
 
   openDialog(`View ${path} as it was`, { content: field('Point in time', moment, momentHint), action: { label: 'View', run } });

@@ -12,7 +12,7 @@ import { load } from '../ui/states.js';
 import { authorOf, shownLogin } from './author.js';
 import { changeDetails, kindBadge, operations } from './change.js';
 import { addressWith } from './filters.js';
-import { undoACL, undoDeletion, undoTransaction } from './undo.js';
+import { undoACL, undoTransaction } from './undo.js';
 
 /** @import { Child } from '../lib/dom.js' */
 /** @import { Change } from './change.js' */
@@ -126,11 +126,6 @@ function origin({ filter }, { zxid, session, login, loginAddress, user }) {
 function undoButton({ reload }, transaction, changes) {
   const options = /** @type {const} */ ({ icon: 'undo', kind: 'quiet' });
   if (transaction.op === 'setACL') return button('Undo', () => undoACL(transaction, reload), options);
-  const undoable = changes.filter(({ op }) => op === 'delete' || op === 'setData');
-  const byClient = !transaction.cause || transaction.cause === 'multi';
-  if (!byClient || undoable.length === 0) return null;
-  const path = commonPath(undoable);
-  const deletesSubtree = changes.every(({ op }) => op === 'delete') && changes.some((change) => change.path === path);
-  const undo = () => (deletesSubtree ? undoDeletion({ ...transaction, path }) : undoTransaction(path, transaction.zxid, changes, reload));
-  return button('Undo', undo, options);
+  if (transaction.cause && transaction.cause !== 'multi') return null; // no client has made it
+  return button('Undo', () => undoTransaction({ ...transaction, path: commonPath(changes) }, changes, reload), options);
 }

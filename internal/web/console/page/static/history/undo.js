@@ -6,91 +6,100 @@ import { call } from '../api/client.js';
 import { hasCode } from '../api/failure.js';
 import { addressOf, go } from '../frame/address.js';
 import { h } from '../lib/dom.js';
+import { dateTime, plural } from '../lib/format.js';
 import { checkbox, field, textInput } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
 import { shortPath } from '../ui/path.js';
 import { planStep } from '../ui/plan.js';
 import { notice } from '../ui/states.js';
-import { momentHint, momentOf } from './moment.js';
+import { momentHint, resolveMoment } from './moment.js';
 import { sessionsStep } from './sessions.js';
 
+/** @import { Change } from './change.js' */
 /** @import { Filter } from './filters.js' */
-/** @typedef {{path: string, since: string, until?: string, session?: string, sessions?: string[], values?: boolean}} Selection */
 
-/**
- * @param {Selection} selection
- * @param {AbortSignal} open
- * @param {() => unknown} [done]
- */
-function preview(selection, open, done = () => go(addressOf('tree', selection.path))) {
-  return planStep({
-    label: selection.values ? 'Revert' : 'Restore',
-    send: (mode, signal) => call('post', '/api/v1/history/undo', { body: { ...selection, merge: true, ...mode }, signal }),
-    done,
-  }, open);
-}
+/** The most sessions that the API lists. */
+const mostSessions = 10_000;
 
 /**
  * Undoes the changes in the subtree, the range and the session of the page's filter.
  * @param {Filter} filter
  */
-export function undoDeletions({ path, until, session, ...filter }) {
+export function undoDeletions({ path, session, ...filter }) {
   const since = textInput({ required: true, value: filter.since ?? '1h' });
-  const values = checkbox('Also revert changed values');
+  const until = textInput({ placeholder: 'now', value: filter.until });
+  const withValues = checkbox('Also revert changed values');
+
+  /**
+   * Asks whose changes to revert if there is a choice, and then shows the preview.
+   * @param {AbortSignal} open
+   */
+  async function run(open) {
+    const [from, to] = await Promise.all([resolveMoment(since.value, open), resolveMoment(until.value, open)]);
+    const selection = { path, since: from.moment, until: to.moment, values: withValues.input.checked };
+
+    /** @type {Parameters<typeof sessionsStep>[1]} */
+    const preview = (sessions, signal) => planStep({
+      label: selection.values ? 'Revert' : 'Restore',
+      scope: [
+        ['Subtree', path], ['Since', from.text], ['Until', to.text],
+        ['Changes', selection.values ? 'deletions and values' : 'deletions'], ['Made by', namesOf(sessions)],
+      ],
+      send: (mode, sending) => call('post', '/api/v1/history/undo', { body: { ...selection, sessions, merge: true, ...mode }, signal: sending }),
+      done: () => go(addressOf('tree', path)),
+    }, signal);
+
+    if (session) return preview([session], open);
+    const found = await call('get', '/api/v1/history/undo-sessions', { query: { ...selection, byDepth: true, limit: mostSessions }, signal: open });
+    if (found.total > 1) return sessionsStep(found, preview);
+    return preview(found.sessions.map((only) => only.session), open); // another session may delete more meanwhile
+  }
+
   const narrowed = filter.author || filter.op.length > 0 || filter.hide.length > 0;
   openDialog(`Undo deletions in ${path}`, {
     content: [
       narrowed && notice('warning', 'The kind, author and hidden path filters do not apply here, so check the preview.'),
+      session && notice('info', `The filter for session ${session} applies.`),
       field('Deleted since', since, momentHint),
-      values.element,
+      field('Deleted until', until),
+      withValues.element,
     ],
-    action: { label: 'Preview', run: (open) => chooseSessions({ path, since: momentOf(since.value), until, session, values: values.input.checked }, open) },
+    action: { label: 'Preview', run },
   });
 }
 
-/**
- * Asks whose changes to revert if there is a choice, and then shows the preview.
- * @param {Selection} selection
- * @param {AbortSignal} open
- */
-async function chooseSessions(selection, open) {
-  const { path, since, until, session, values } = selection;
-  if (session) return preview(selection, open);
-  const found = await call('get', '/api/v1/history/undo-sessions', { query: { path, since, until, values, byDepth: true }, signal: open });
-  if (found.total > 1) return sessionsStep(found, (sessions, signal) => preview({ ...selection, sessions }, signal));
-  return preview({ ...selection, session: found.sessions[0]?.session }, open); // another session may delete more meanwhile
+/** @param {string[] | undefined} sessions */
+function namesOf(sessions) {
+  if (!sessions) return 'all sessions';
+  return sessions.length > 3 ? plural(sessions.length, 'selected session') : `session ${sessions.join(', ')}`;
 }
 
 /**
- * Undoes one deletion. The children went before it, so all that its session deleted below it in the minute before returns too.
- * @param {{path: string, zxid: string, time: string, session?: string}} change
+ * Takes back all of one transaction, also what the list does not show of it, and keeps later changes.
+ * @param {Change} transaction Its path is that of the subtree with the listed changes.
+ * @param {Change[]} changes The listed ones.
+ * @param {() => unknown} reload
  */
-export function undoDeletion({ path, zxid, time, session }) {
-  const since = new Date(Date.parse(time) - 60_000).toISOString();
-  openDialog(`Undo the deletion of ${shortPath(path)}`, (open) => preview({ path, since, until: zxid, session }, open));
-}
-
-/**
- * Takes back the deletions and the new values of one transaction, and keeps later changes.
- * @param {string} path The subtree that has them.
- * @param {string} zxid
- * @param {{op: string}[]} changes All of the transaction.
- * @param {() => unknown} done
- */
-export function undoTransaction(path, zxid, changes, done) {
-  const creates = changes.some(({ op }) => op === 'create');
-  openDialog(`Undo the change to ${shortPath(path)}`, async (open) => {
+export function undoTransaction({ path, zxid, time, cause }, changes, reload) {
+  const deletesSubtree = changes.every(({ op }) => op === 'delete') && changes.some((change) => change.path === path);
+  const done = deletesSubtree ? () => go(addressOf('tree', path)) : reload;
+  openDialog(`Undo the ${deletesSubtree ? 'deletion of' : 'change to'} ${shortPath(path)}`, async (open) => {
     try {
-      const step = await preview({ path, since: zxid, until: zxid, values: true }, open, done);
-      return { ...step, content: [step.content, creates && notice('info', 'Znodes created by this transaction are kept.')].flat() };
+      return await planStep({
+        label: deletesSubtree ? 'Restore' : 'Revert',
+        scope: [['Transaction', zxid], ['Time', dateTime(time)]],
+        send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, ...mode }, signal }),
+        done,
+      }, open);
     } catch (error) {
       if (changes.length > 1 || !hasCode(error, 'Differs')) throw error;
       return {
         content: [
           notice('warning', 'A later change modified the same part of the value, so this change cannot be reverted on its own. Nothing was written.'),
-          h('p', {}, 'You can edit the value, or roll back to the value before this change, which also discards all later changes.'),
+          h('p', {}, 'You can edit the value, or roll back to the value before this change, which also discards all later changes.',
+            cause === 'multi' && ' A rollback covers only this znode, whatever else the transaction changed.'),
         ],
-        action: { label: 'Preview rollback', run: (signal) => restoreStep(path, `${zxid}^`, done, signal) },
+        action: { label: 'Preview rollback', run: (signal) => restoreStep(path, `${zxid}^`, `just before ${dateTime(time)}`, done, signal) },
       };
     }
   }, { large: true });
@@ -111,22 +120,24 @@ export function undoACL({ path, zxid }, done) {
 /**
  * Gives a znode the value that it had at a moment.
  * @param {string} path
- * @param {string} at
+ * @param {{zxid: string, time: string}} at
  * @param {() => unknown} done
  */
-export function restoreValue(path, at, done) {
-  openDialog(`Restore the value of ${shortPath(path)}`, (open) => restoreStep(path, at, done, open), { large: true });
+export function restoreValue(path, { zxid, time }, done) {
+  openDialog(`Restore the value of ${shortPath(path)}`, (open) => restoreStep(path, zxid, dateTime(time), done, open), { large: true });
 }
 
 /**
  * @param {string} path
  * @param {string} at
+ * @param {string} when The same for people.
  * @param {() => unknown} done
  * @param {AbortSignal} open
  */
-function restoreStep(path, at, done, open) {
+function restoreStep(path, at, when, done, open) {
   return planStep({
     label: 'Restore',
+    scope: [['Value as of', when]],
     send: (mode, signal) => call('post', '/api/v1/history/restore', { body: { path, at, ...mode }, signal }),
     done,
   }, open);

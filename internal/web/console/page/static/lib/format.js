@@ -39,8 +39,8 @@ export function bytes(size) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let n = Number(size);
   let unit = 0;
-  for (; n >= 1000 && unit < units.length - 1; unit++) n /= 1024;
-  return `${rounded.format(unit ? n : Math.round(n))} ${units[unit]}`;
+  for (; n >= 1024 && unit < units.length - 1; unit++) n /= 1024;
+  return `${unit && n < 1000 ? rounded.format(n) : whole.format(Math.round(n))} ${units[unit]}`;
 }
 
 /**
@@ -56,14 +56,14 @@ export function duration(ms) {
 }
 
 /**
- * Returns a moment in the browser's zone, such as 2026-01-31 12:00:00-05:00.
- * Without the offset, a command would read it in its host's zone.
+ * Returns a moment in the browser's zone, such as 2026-01-31 12:00:00.250-05:00.
+ * Without the offset, a command would read it in its host's zone. Without the milliseconds, it would precede its transaction.
  * @param {string | number} time
  */
 export function dateTime(time) {
   const date = new Date(time);
   const ahead = -date.getTimezoneOffset() * 60000;
-  const local = new Date(date.getTime() + ahead).toISOString().slice(0, 19).replace('T', ' ');
+  const local = new Date(date.getTime() + ahead).toISOString().slice(0, 23).replace('T', ' ');
   const offset = new Date(Math.abs(ahead)).toISOString().slice(11, 16);
   return `${local}${ahead < 0 ? '-' : '+'}${offset}`;
 }

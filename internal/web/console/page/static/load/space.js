@@ -13,11 +13,11 @@ import { latest } from '../lib/tasks.js';
 import { button, card, segments, share, table } from '../ui/controls.js';
 import { crumbs } from '../ui/crumbs.js';
 import { pathText } from '../ui/path.js';
-import { empty, failed, loading } from '../ui/states.js';
+import { empty, failed, loading, noResults, unreadableGap } from '../ui/states.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @typedef {Schemas['Area']} Area */
-/** @typedef {{name: string, href?: string, bytes: number, znodes: number}} Part */
+/** @typedef {{name: string, href?: string, bytes: number, znodes: number, unreadable?: number}} Part */
 
 /** @type {'bytes' | 'znodes'} It holds for the next subtree too. */
 let measure = 'bytes';
@@ -30,7 +30,7 @@ let measure = 'bytes';
 export function spaceCard(page, path, atOnce) {
   const next = latest(page);
   const body = h('div');
-  const summary = h('span', { class: 'grow' });
+  const summary = h('span', { class: 'grow summary' });
   const control = h('span', { class: 'row' });
   /** @type {Schemas['Space'] | undefined} */
   let space;
@@ -38,8 +38,9 @@ export function spaceCard(page, path, atOnce) {
   function draw(ending = '') {
     if (!space) return;
     const { area, unreadable } = space;
-    refill(body, area[measure] > 0 ? subtrees(area) : empty('load', 'No data', 'All values in this subtree are empty.'));
-    fill(summary, `${plural(area.znodes, 'znode')} with ${bytes(area.bytes)} of values${space.done ? '' : ' so far'}.`,
+    const gaps = [unreadableGap(unreadable), !space.done && 'The scan has not finished.'];
+    refill(body, area[measure] > 0 ? subtrees(area) : noResults('load', 'No data', 'All values in this subtree are empty.', gaps));
+    fill(summary, `${plural(area.znodes, 'znode')}${space.done ? '' : ' so far'}. Values: ${sizeOf(area)}.`,
       unreadable > 0 && ` You cannot read ${count(unreadable)} of those znodes.`, ending);
   }
 
@@ -82,17 +83,24 @@ export function spaceCard(page, path, atOnce) {
  */
 function partsOf(area) {
   const children = (area.children ?? []).map((child) => ({ ...child, name: nameOf(child.path), href: addressOf(child.znodes > 1 ? 'load' : 'tree', child.path) }));
-  const left = (/** @type {typeof measure} */ key) => children.reduce((sum, child) => sum - child[key], area[key]);
-  const rest = { name: area.others ? `itself and ${plural(area.others, 'other')}` : 'the znode itself', bytes: left('bytes'), znodes: left('znodes') };
-  return [...children, ...(rest[measure] > 0 ? [rest] : [])].sort((a, b) => b[measure] - a[measure]);
+  const left = (/** @type {typeof measure | 'unreadable'} */ key) => children.reduce((sum, child) => sum - (child[key] ?? 0), area[key] ?? 0);
+  const name = area.others ? `itself and ${plural(area.others, 'other')}` : 'the znode itself';
+  const rest = { name, bytes: left('bytes'), znodes: left('znodes'), unreadable: left('unreadable') };
+  return [...children, ...(rest[measure] > 0 || rest.unreadable > 0 ? [rest] : [])].sort((a, b) => b[measure] - a[measure]);
+}
+
+/** @param {Pick<Part, 'bytes' | 'unreadable'>} part */
+function sizeOf(part) {
+  if (!part.unreadable) return bytes(part.bytes);
+  return part.bytes > 0 ? `at least ${bytes(part.bytes)}` : 'no permission';
 }
 
 /** @param {Area} area */
 function subtrees(area) {
   return table('Subtrees', [
     { title: 'Subtree', class: 'wide', cell: ({ name, href }) => (href ? pathText(name, { href, 'data-key': href }) : h('span', { class: 'muted' }, name)) },
-    { title: 'Znodes', class: 'number', cell: (part) => count(part.znodes) },
-    { title: 'Values', class: 'number', cell: (part) => bytes(part.bytes) },
-    { title: 'Share', class: 'number', cell: (part) => share((100 * part[measure]) / area[measure]) },
+    { title: 'Znodes', class: 'number', cell: (part) => `${part.unreadable ? 'at least ' : ''}${count(part.znodes)}` },
+    { title: 'Values', class: 'number', cell: sizeOf },
+    { title: 'Share', class: 'number', cell: (part) => (part[measure] > 0 || !part.unreadable) && share((100 * part[measure]) / area[measure]) },
   ], partsOf(area));
 }

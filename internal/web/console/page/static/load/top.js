@@ -9,6 +9,7 @@ import { bytes, count, figure, sentence } from '../lib/format.js';
 import { badge, card, reading, segments, table } from '../ui/controls.js';
 import { live } from '../ui/live.js';
 import { pathText } from '../ui/path.js';
+import { notice } from '../ui/states.js';
 import { asksForWord, notices } from '../ui/whitelist.js';
 import { holdingCard, limitsCard, memoryCard } from './applications.js';
 
@@ -58,12 +59,13 @@ export function topTables({ signal: page, ensemble }) {
     const remarks = report.servers.flatMap(({ note }) => note?.split('; ') ?? []);
     return [
       h('div', { class: 'stack' }, await notices(remarks, signal)),
+      ensemble.chroot && notice('info', `Paths lists only those of each server’s busiest paths that are in ${ensemble.chroot}. The servers’ totals, clients, operations and memory cover the whole server.`),
       holdingCard(report.rules ?? []),
       card('Servers', null, rates('Server', report.servers, (row) =>
         [h('span', { class: 'mono' }, row.name), ' ', row.mode && badge(row.mode), row.error && h('div', { class: 'muted' }, sentence(row.error))])),
       card('Top activity',
         [segments('Rows', groups, choice.group, (group) => choose({ group })), h('span', { class: 'muted' }, 'by'), segments('Order', orders, choice.sort, (sort) => choose({ sort }))],
-        rows.length > 0 ? rates(title, rows, name) : h('p', { class: 'padded muted' }, whyEmpty(report.servers))),
+        rows.length > 0 ? rates(title, rows, name) : h('p', { class: 'padded muted' }, whyEmpty(report.servers, choice.group === 'paths' ? ensemble.chroot : ''))),
       report.rules && limitsCard(report.rules),
       report.memory && memoryCard(report.memory, ensemble.chroot),
     ];
@@ -71,11 +73,16 @@ export function topTables({ signal: page, ensemble }) {
   return element;
 }
 
-/** @param {Row[]} servers */
-function whyEmpty(servers) {
+/**
+ * @param {Row[]} servers
+ * @param {string} chroot That has limited the rows.
+ */
+function whyEmpty(servers, chroot) {
   if (servers.every(({ error }) => error)) return 'No server reports its load.';
   if (servers.some(({ note }) => note && asksForWord(note))) return 'The servers report this only with the line above.';
-  return servers.some(({ seconds }) => seconds) ? 'No recent activity.' : 'Rates need a few seconds.';
+  if (!servers.some(({ seconds }) => seconds)) return 'Rates need a few seconds.';
+  if (chroot) return `None of the servers’ busiest paths is in ${chroot}, but it may still have activity.`;
+  return servers.some(({ error }) => error) ? 'The servers that respond report no recent activity.' : 'No recent activity.';
 }
 
 /**

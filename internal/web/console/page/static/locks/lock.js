@@ -3,6 +3,7 @@
 // One lock, election or queue: who holds it and who waits.
 
 import { call } from '../api/client.js';
+import { describe, hasCode } from '../api/failure.js';
 import { znodeLink } from '../frame/address.js';
 import { h } from '../lib/dom.js';
 import { count, dateTime, plural, sentence } from '../lib/format.js';
@@ -16,6 +17,7 @@ import { toast } from '../ui/toast.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Context } from '../frame/pages.js' */
+/** @import { Step } from '../ui/dialog.js' */
 
 const kinds = /** @type {const} */ ({
   lock: { picture: 'lock', holds: 'holds' },
@@ -98,21 +100,43 @@ function lookUp({ path, id, since }, found) {
  * @param {() => void} changed
  */
 function endSession(lock, { session = '', id, client, since }, changed) {
-  async function run() {
-    const { ephemerals } = await call('delete', '/api/v1/sessions/{session}', { params: { session } });
-    toast(`Ended the session ${session}, with ${plural(ephemerals, 'ephemeral znode')}.`);
-    changed();
-  }
+  /**
+   * @param {{dryRun?: boolean, fingerprint?: string}} mode
+   * @param {AbortSignal} [signal]
+   */
+  const send = (mode, signal) => call('delete', '/api/v1/sessions/{session}', { params: { session }, query: { lock: lock.path, ...mode }, signal });
 
-  openDialog('End the holder’s session', async (signal) => {
-    const { ephemerals, paths = [] } = await call('delete', '/api/v1/sessions/{session}', { params: { session }, query: { dryRun: true }, signal });
+  /**
+   * @param {AbortSignal} signal
+   * @param {boolean} [again] The last preview is out of date.
+   * @returns {Promise<Step>}
+   */
+  async function preview(signal, again) {
+    const { ephemerals, paths = [], fingerprint } = await send({ dryRun: true }, signal);
+    /** @param {AbortSignal} open */
+    const run = async (open) => {
+      try {
+        // The znodes of a busy client would change after every preview. It must still hold the lock.
+        const ended = await send(again ? {} : { fingerprint });
+        toast(`Ended the session ${session}, with ${plural(ended.ephemerals, 'ephemeral znode')}.`);
+        return changed();
+      } catch (error) {
+        if (hasCode(error, 'NoHolder')) return { content: notice('warning', describe(error).text), replaces: true };
+        if (open.aborted || !hasCode(error, 'Changed')) throw error;
+        return preview(open, true);
+      }
+    };
     return {
       content: [
+        again && notice('warning', 'The session’s znodes have changed since the preview, so it was not ended. Its client is running, and the list below may change again.'),
         h('div', { class: 'boxed' }, facts([['Holds', lock.path], ['Name', id], ['Host', client], ['Requested', since && dateTime(since)], ['Session', session]])),
         notice('warning', `The session loses ${plural(ephemerals, 'ephemeral znode')} and all its locks. If the client is still running, its work may briefly overlap with the next holder’s.`),
         paths.length > 0 && changeList(paths.map((path) => ({ action: 'delete', path })), ephemerals),
       ],
-      action: { label: 'End session', destroys: true, run },
+      action: { label: again ? 'End session anyway' : 'End session', destroys: true, run },
+      replaces: again,
     };
-  });
+  }
+
+  openDialog('End the holder’s session', preview);
 }

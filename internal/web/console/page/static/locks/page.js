@@ -9,7 +9,7 @@ import { count, plural } from '../lib/format.js';
 import { latest } from '../lib/tasks.js';
 import { button, textInput } from '../ui/controls.js';
 import { live } from '../ui/live.js';
-import { empty } from '../ui/states.js';
+import { empty, noResults, unreadableGap } from '../ui/states.js';
 import { notices } from '../ui/whitelist.js';
 import { lockCard } from './lock.js';
 
@@ -87,6 +87,10 @@ function follow(context, path, body) {
       again();
     }, { key: label });
     const shown = locks.filter((lock) => paths.includes(lock.path));
+    const released = shown.length === 0 && paths.length > 0;
+    // Others may still be held, so they get the screen. These stay in the list, because they may be taken again.
+    if (released) found.locks.push(...found.locks.splice(first, perScreen));
+    const gaps = [unreadableGap(found.unreadable), released && `${plural(paths.length, 'lock')} that the search found ${paths.length === 1 ? 'is' : 'are'} now free, but others may be held.`];
     return [
       h('p', { class: 'row muted' },
         searching() && h('span', { class: 'spinner' }),
@@ -96,7 +100,8 @@ function follow(context, path, body) {
       h('div', { class: 'stack' }, await notices(notes, signal)),
       shown.map((lock) => lockCard(context, lock, context.writable && !endHint, again, known)),
       shown.length > 0 && context.writable && endHint && h('p', { class: 'hint' }, endHint),
-      shown.length === 0 && !searching() && empty('lock', 'Nothing is locked', `No Curator, kazoo, zk/recipes, Solr or Hadoop lock, election or queue is in use in ${path}. An idle one has no znodes.`),
+      shown.length === 0 && !searching() && noResults('lock', 'Nothing is locked',
+        `The search found no Curator, kazoo, zk/recipes, Solr or Hadoop lock, election or queue in use in ${path}. An idle one has no znodes.`, gaps),
       h('div', { class: 'row' }, first > 0 && turn('Previous', -perScreen), first + perScreen < found.locks.length && turn('Next', perScreen)),
     ];
   });

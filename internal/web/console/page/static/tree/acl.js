@@ -8,9 +8,10 @@ import { sentence } from '../lib/format.js';
 import { diff } from '../ui/code.js';
 import { badge, button, card, checkbox, iconButton, textInput } from '../ui/controls.js';
 import { openDialog } from '../ui/dialog.js';
+import { planStep } from '../ui/plan.js';
 import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
-import { orMerge, resolve } from './merge.js';
+import { orMerge, resolve, whatHappened } from './merge.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Step } from '../ui/dialog.js' */
@@ -39,8 +40,10 @@ export function aclCard(writable, saved) {
       refill(list, znode.acl.map(({ scheme, id, perms }) => h('li', {},
         h('span', { class: 'path' }, `${scheme}:${id}`),
         h('span', { class: 'row' }, perms ? permissions.map(([letter, name]) => perms.includes(letter) && badge(name)) : badge('nothing')))));
-      limit.hidden = !znode.listedAncestor;
-      refill(limit, 'Also limited by the ACL of ', h('span', { class: 'path' }, znode.listedAncestor), ', which acl.subtrees lists.');
+      limit.hidden = !znode.listedAncestor && !znode.subtreesUnknown;
+      refill(limit, znode.listedAncestor
+        ? ['Also limited by the ACL of ', h('span', { class: 'path' }, znode.listedAncestor), ', which acl.subtrees lists.']
+        : 'If acl.subtrees lists an ancestor, its ACL also applies. The console cannot tell, unless the servers whitelist conf.');
     },
   };
 }
@@ -98,6 +101,7 @@ export function aclEditor(acl) {
 function edit(znode, saved) {
   const { path } = znode;
   const editor = aclEditor(znode.acl);
+  const recursive = checkbox('Also replace the ACL of every znode below it');
 
   /**
    * @param {Schemas['TreeZnode']} base
@@ -134,6 +138,7 @@ function edit(znode, saved) {
       const { sections } = await call('post', '/api/v1/merge/acl', { body: { base: base.acl, mine, theirs: latest.acl }, signal });
       return resolve({
         sections,
+        cause: whatHappened(base, latest),
         text: ({ scheme, id, perms }) => `${scheme}:${id}:${perms}`,
         inOrder: false,
         next: (acl, news, open) => preview(latest, acl, open, news),
@@ -145,6 +150,13 @@ function edit(znode, saved) {
   /** @param {AbortSignal} signal */
   async function review(signal) {
     const acl = editor.read();
+    if (recursive.input.checked) {
+      return planStep({
+        label: 'Replace ACLs',
+        send: (mode, open) => call('post', '/api/v1/acl/subtree', { body: { path, acl, ...mode }, signal: open }),
+        done: saved,
+      }, signal);
+    }
     const step = await orMerge(preview(znode, acl, signal), merger(znode, acl), signal);
     return step && { ...step, replaces: false }; // Back leads to the form
   }
@@ -154,6 +166,7 @@ function edit(znode, saved) {
       h('p', { class: 'muted' }, 'This ACL applies only to ', h('span', { class: 'path' }, path),
         ', unless the setting acl.subtrees extends it to the znodes below.'),
       editor.element,
+      recursive.element,
     ],
     action: { label: 'Review', run: review },
   });

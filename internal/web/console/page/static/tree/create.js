@@ -31,7 +31,7 @@ export function create(parent) {
 
 /** @param {Schemas['TreeZnode']} znode The parent. */
 function form({ path: parent, acl: inherited }) {
-  const name = textInput({ required: true });
+  const name = textInput({ required: true, pattern: '[^\\/]+', title: 'A name cannot contain a slash.' });
   const text = h('textarea', { class: 'mono', rows: 5, spellcheck: 'false' });
   const view = select(Object.fromEntries(Object.keys(views).map((label) => [label, label])), '', { 'aria-label': 'Value encoding' });
   const none = checkbox('Null', { onchange: () => (text.disabled = view.disabled = none.input.checked) });

@@ -8,7 +8,7 @@ import { addressOf, go } from '../frame/address.js';
 import { editCredentials } from '../frame/login.js';
 import { restoreValue } from '../history/undo.js';
 import { fill, h, refill } from '../lib/dom.js';
-import { dateTime } from '../lib/format.js';
+import { dateTime, sentence } from '../lib/format.js';
 import { nameOf } from '../lib/paths.js';
 import { coalesced, sleep } from '../lib/tasks.js';
 import { badge, button, iconButton } from '../ui/controls.js';
@@ -94,9 +94,11 @@ function heading({ writable, readOnly, ensemble }, path, at, znode) {
   const action = (/** @type {string} */ text, /** @type {IconName} */ name, /** @type {(path: string) => void} */ run) =>
     button(text, () => run(path), { icon: name, key: text, kind: name === 'trash' ? 'danger' : undefined });
   const durable = !znode?.ephemeral;
+  const then = znode?.at;
   return [
     at && notice('info', ['This is the tree as it was ', h('strong', {}, znode?.at ? `at ${dateTime(znode.at.time)}, after ${znode.at.zxid}` : `at ${at}`), '.'],
       h('a', { class: 'button', href: addressOf('tree', path) }, 'Back to now')),
+    znode?.warnings?.map((warning) => notice('warning', sentence(warning))),
     h('div', {},
       path !== '/' && crumbs(path, (parent) => addressOf('tree', parent, { at }), false),
       h('div', { class: 'title' },
@@ -104,7 +106,7 @@ function heading({ writable, readOnly, ensemble }, path, at, znode) {
         !durable && badge('ephemeral', 'warning'),
         iconButton('copy', 'Copy the path', () => copyText(path, 'path')))),
     znode && h('div', { class: 'row' },
-      at && !readOnly && button('Restore this value', () => restoreValue(path, at, () => go(addressOf('tree', path))), { icon: 'undo', key: 'restore' }),
+      then && !readOnly && button('Restore this value', () => restoreValue(path, then, () => go(addressOf('tree', path))), { icon: 'undo', key: `restore ${then.zxid}` }),
       writable && durable && action('New child', 'plus', create),
       writable && durable && path !== '/' && [action('Copy', 'copy', copy), action('Move', 'move', move)],
       !at && durable && action('Export', 'download', exportFile),

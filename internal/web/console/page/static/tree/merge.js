@@ -7,6 +7,7 @@ import { h, newID } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { notice } from '../ui/states.js';
 
+/** @import { Schemas } from '../api/client.js' */
 /** @import { Step } from '../ui/dialog.js' */
 
 /**
@@ -15,6 +16,14 @@ import { notice } from '../ui/states.js';
  */
 
 /** @typedef {'theirs' | 'mine' | 'both'} Choice */
+
+/**
+ * @param {Schemas['TreeZnode']} base
+ * @param {Schemas['TreeZnode']} latest
+ */
+export function whatHappened(base, latest) {
+  return `Someone ${base.stat.cZxid === latest.stat.cZxid ? 'changed' : 'deleted and recreated'} this znode while you were editing.`;
+}
 
 /**
  * Runs a step of a save. If the znode has changed, it merges instead. The step that follows replaces the outdated one.
@@ -57,6 +66,7 @@ export async function mergeOnce(attempt, merge) {
  * @template Item
  * @param {object} job
  * @param {Section<Item>[]} job.sections
+ * @param {string} job.cause From whatHappened.
  * @param {(item: Item) => string} job.text
  * @param {boolean} job.inOrder The items are lines. So a conflict has neighbours, and two additions can both be kept.
  * @param {(items: Item[], news: string, signal: AbortSignal, choices: Choice[]) => Promise<Step>} job.next It gets a choice for each conflict.
@@ -64,10 +74,10 @@ export async function mergeOnce(attempt, merge) {
  * @param {AbortSignal} signal
  * @returns {Promise<Step>}
  */
-export async function resolve({ sections, text, inOrder, next, again }, signal) {
+export async function resolve({ sections, cause, text, inOrder, next, again }, signal) {
   const total = sections.filter(({ conflict }) => conflict).length;
   if (total === 0) {
-    return next(sections.flatMap(({ items }) => items), 'Someone changed this znode while you were editing. Their change is kept, and yours is merged into it.', signal, []);
+    return next(sections.flatMap(({ items }) => items), `${cause} Their change is kept, and yours is merged into it.`, signal, []);
   }
   const chosen = sections.map(({ items }) => items);
   const lines = (/** @type {Item[]} */ items) => (items.length > 0 ? h('pre', {}, items.map(text).join('\n')) : h('em', { class: 'muted' }, 'nothing'));
@@ -94,7 +104,7 @@ export async function resolve({ sections, text, inOrder, next, again }, signal) 
   });
   const news = 'This is the other person’s version, with your changes and choices.';
   return {
-    content: [notice('warning', `Someone changed this znode while you were editing, and your changes have ${plural(total, 'conflict')} with theirs. Nothing is saved yet.`), forms],
+    content: [notice('warning', `${cause} Your changes have ${plural(total, 'conflict')} with theirs. Nothing is saved yet.`), forms],
     action: { label: 'Review', run: (open) => mergeOnce(next(chosen.flat(), news, open, choices), again) },
   };
 }

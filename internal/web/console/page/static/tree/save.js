@@ -3,13 +3,14 @@
 // Saves an edited value. The user sees the diff first, and the write names the version of that diff.
 
 import { call } from '../api/client.js';
+import { hasCode } from '../api/failure.js';
 import { h } from '../lib/dom.js';
 import { sentence } from '../lib/format.js';
 import { diff } from '../ui/code.js';
 import { openDialog } from '../ui/dialog.js';
 import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
-import { orMerge, resolve } from './merge.js';
+import { orMerge, resolve, whatHappened } from './merge.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Step } from '../ui/dialog.js' */
@@ -81,9 +82,10 @@ export function review(draft, saved, merged) {
   async function merge(signal) {
     const { base } = draft;
     const latest = await call('get', '/api/v1/znode', { query: { path, ...draft.chosen, format: base.value.view.format, indent: true }, signal });
+    const cause = whatHappened(base, latest);
     if (draft.isNull && !base.value.null) {
       rebase(latest, textOf(latest), true);
-      return preview(signal, 'Someone changed this znode while you were editing. Null would remove their value.');
+      return preview(signal, `${cause} Null would remove their value.`);
     }
     const body = { base: textOf(base), mine: draft.text, theirs: textOf(latest), byMembers: base.value.view.format !== 'hex' };
     const { sections, members } = await call('post', '/api/v1/merge/text', { body, signal });
@@ -92,10 +94,11 @@ export function review(draft, saved, merged) {
       return preview(open, news);
     };
     if (!members) {
-      return resolve({ sections, text: String, inOrder: true, next: (lines, news, open) => show(lines.join('\n'), news, open), again: merge }, signal);
+      return resolve({ sections, cause, text: String, inOrder: true, next: (lines, news, open) => show(lines.join('\n'), news, open), again: merge }, signal);
     }
     return resolve({
       sections: members.conflicts.map((conflict) => ({ items: [], conflict })),
+      cause,
       text: String,
       inOrder: false,
       // The commas depend on the choices, so the console joins the text.
@@ -117,5 +120,23 @@ export function review(draft, saved, merged) {
     merged();
   }
 
-  openDialog('Save the value', (signal) => orMerge(preview(signal), merge, signal), { large: true });
+  /**
+   * @param {unknown} error
+   * @returns {Step}
+   */
+  function offerToCreate(error) {
+    const { base: { acl, ephemeral, value: { view } }, text, isNull } = draft;
+    if (!hasCode(error, 'NoNode') || ephemeral) throw error;
+    const run = async () => {
+      await call('post', '/api/v1/znode', { body: { path, text: isNull ? null : text, view, acl } });
+      toast(`Created ${path}.`);
+      saved();
+    };
+    return {
+      content: notice('warning', `Someone deleted ${path} while you were editing. You can create it again, with your text and the ACL that it had when you began.`),
+      action: { label: 'Create it again', destroys: true, run },
+    };
+  }
+
+  openDialog('Save the value', (signal) => orMerge(preview(signal), merge, signal).catch(offerToCreate), { large: true });
 }

@@ -12,7 +12,7 @@ import { latest } from '../lib/tasks.js';
 import { button, checkbox, iconButton, select, textInput } from '../ui/controls.js';
 import { icon } from '../ui/icons.js';
 import { pathText } from '../ui/path.js';
-import { empty, notice } from '../ui/states.js';
+import { noResults, notice, unreadableGap } from '../ui/states.js';
 
 /** @import { Schemas } from '../api/client.js' */
 
@@ -66,9 +66,10 @@ export function search(signal, outline) {
         if (last.match) matches++;
         tally.textContent = `${plural(matches, 'match', 'matches')} in ${plural(last.visited, 'znode')} of ${query.path}${last.unreadable ? `, ${count(last.unreadable)} unreadable` : ''}`;
       }
+      const gaps = [unreadableGap(last.unreadable), !last.end && 'The search ended early.'];
       if (last.end === 'limit') fill(ending, notice('info', 'There may be more. Narrow the search to see them.'));
       else if (isPath && await exists(q, running)) fill(ending, notice('info', `The znode ${q} exists.`));
-      else if (matches === 0) fill(ending, empty('search', 'Nothing matches', `No readable znode contains “${q}”.`));
+      else if (matches === 0) fill(ending, noResults('search', 'Nothing matches', `No znode contains “${q}”.`, gaps));
     } catch (error) {
       if (last.visited === 0) fill(tally);
       fill(ending, running.aborted ? notice('info', 'Search stopped.') : notice('bad', describe(error).text));

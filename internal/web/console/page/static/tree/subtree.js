@@ -24,9 +24,12 @@ function show(path) {
 
 function countersField() {
   const choice = select({ all: 'Keep all, or stop before the first write', some: 'Drop those that cannot be kept', none: 'Drop all' }, 'all');
+  const most = textInput({ type: 'number', min: 1, max: 2 ** 31 - 1, value: 1_000_000, required: true });
   return {
-    element: field('Sequence counters', choice, 'A dropped counter repeats its numbers, which can lose data.'),
-    read: () => ({ noCounters: choice.value === 'none', dropHighCounters: choice.value === 'some' }),
+    element: h('div', { class: 'stack' },
+      field('Sequence counters', choice, 'A dropped counter repeats its numbers, which can lose data.'),
+      field('Raise a counter by at most', most, 'A million writes about 100 MB of transaction log.')),
+    read: () => ({ noCounters: choice.value === 'none', dropHighCounters: choice.value === 'some', maxRaise: most.valueAsNumber }),
   };
 }
 
@@ -34,10 +37,13 @@ function countersField() {
 function targetRules() {
   const existing = select({ refuse: 'Stop before the first write', keep: 'Keep it', overwrite: 'Overwrite it' }, 'refuse');
   const withACL = checkbox('Include ACLs; otherwise new znodes get an open ACL', { checked: true });
+  const prune = checkbox('Delete znodes that the source lacks');
   const counters = countersField();
   return {
-    fields: [field('If a znode exists and differs', existing), withACL.element, counters.element],
-    read: () => ({ existing: /** @type {Schemas['Existing']} */ (existing.value), noAcl: !withACL.input.checked, ...counters.read() }),
+    fields: [field('If a znode exists and differs', existing), prune.element, withACL.element, counters.element],
+    read: () => ({
+      existing: /** @type {Schemas['Existing']} */ (existing.value), prune: prune.input.checked, noAcl: !withACL.input.checked, ...counters.read(),
+    }),
   };
 }
 

@@ -2,12 +2,14 @@
 
 // The value of a znode: the ways to see it, and its editor.
 
+import { draftKey, drafts } from '../frame/drafts.js';
 import { fill, h, refill } from '../lib/dom.js';
 import { bytes, sentence } from '../lib/format.js';
 import { code, withLineNumbers } from '../ui/code.js';
 import { button, card, checkbox, iconButton, segments, select } from '../ui/controls.js';
 import { notice } from '../ui/states.js';
 import { copyText } from '../ui/toast.js';
+import { whatHappened } from './merge.js';
 import { isOutdated, review, textOf } from './save.js';
 
 /** @import { Schemas } from '../api/client.js' */
@@ -18,20 +20,13 @@ const formats = { text: 'Text', json: 'JSON', xml: 'XML', yaml: 'YAML', properti
 const charsets = { 'utf-8': 'UTF-8', gbk: 'GBK', 'iso-8859-1': 'Latin-1' };
 const packings = { none: 'Uncompressed', gzip: 'gzip', zlib: 'zlib' };
 
-/** @type {Map<string, Draft>} Edits that are not saved, by ensemble and path. They outlast a look at another znode. */
-const drafts = new Map();
-
-window.addEventListener('beforeunload', (event) => {
-  if ([...drafts.values()].some(({ base, text, isNull }) => text !== textOf(base) || isNull !== base.value.null)) event.preventDefault();
-});
-
 /**
  * @param {Context} context
  * @param {string} path
  * @param {() => unknown} read Reads the znode again.
  */
-export function valueCard({ ensemble, writable }, path, read) {
-  const key = JSON.stringify([ensemble.name, path]);
+export function valueCard({ writable }, path, read) {
+  const key = draftKey(path);
   const [tools, warning, body, footer] = [h('div', { class: 'tools' }), h('div', { class: 'flush' }), h('div'), h('footer', { class: 'row' })];
   const element = card('Value', tools, warning, body, footer);
   /** @type {Schemas['ValueView']} What the user has chosen. The API guesses the rest. */
@@ -46,7 +41,7 @@ export function valueCard({ ensemble, writable }, path, read) {
     element.hidden = !draft && !znode;
     if (draft) {
       if (draft !== editing) openEditor(draft);
-      const news = znode ? isOutdated(draft, znode) && 'Someone changed this znode while you were editing. Saving will merge both changes.' : 'This znode can no longer be read. Your text is still here.';
+      const news = znode ? isOutdated(draft, znode) && `${whatHappened(draft.base, znode)} Saving will merge both changes.` : 'This znode can no longer be read. Your text is still here.';
       refill(warning, news && notice('warning', news));
     } else if (znode) {
       openViewer(znode.value);

@@ -2,9 +2,10 @@
 
 // A modal form, in one step or in several. It stays open, with all that was typed, until its action has worked.
 
+import { bound, titleOf } from '../api/binding.js';
 import { describe } from '../api/failure.js';
 import { fill, h, newID } from '../lib/dom.js';
-import { button } from './controls.js';
+import { badge, button } from './controls.js';
 import { loading, notice } from './states.js';
 
 /** @import { Child } from '../lib/dom.js' */
@@ -24,8 +25,20 @@ import { loading, notice } from './states.js';
  *   The signal ends with the dialog. Only a preview should take it: a write goes on.
  */
 
+/** @type {Set<{owner: string, setVisible: (visible: boolean) => void, discard: () => void}>} */
+const dialogs = new Set();
+
+/** Hides the dialogs of another user or ensemble, with all that was typed, and shows those of the page's own again. */
+export function showOwnDialogs() {
+  for (const { owner, setVisible } of dialogs) setVisible(owner === bound.owner);
+}
+
+export function discardDialogs() {
+  for (const { discard } of dialogs) discard();
+}
+
 /**
- * Opens a dialog.
+ * Opens a dialog, and returns the function that closes it.
  * @param {string} title
  * @param {Step | Action['run']} first
  * @param {{large?: boolean}} [options]
@@ -35,16 +48,41 @@ export function openDialog(title, first, options = {}) {
   const open = new AbortController();
   const body = h('div', { class: 'stack' });
   const footer = h('footer');
-  const form = h('form', {}, h('header', {}, h('h2', { id }, title)), body, footer);
+  const ensemble = bound.ensemble && h('span', { class: 'muted' }, 'on ', badge(titleOf(bound.ensemble), 'info'));
+  const form = h('form', {}, h('header', {}, h('h2', { id }, title), ensemble), body, footer);
   const dialog = h('dialog', { class: options.large && 'large', 'aria-labelledby': id }, form);
   /** @type {Step[]} */
   const steps = [];
+  const self = { owner: bound.owner, setVisible, discard };
 
-  /** @param {unknown} [error] */
-  function show(error) {
+  function close() {
+    dialog.close();
+    dialogs.delete(self);
+    open.abort();
+    dialog.remove();
+    if (document.activeElement === document.body) document.querySelector('main')?.focus({ preventScroll: true }); // its button is gone
+  }
+
+  function discard() {
+    self.owner = 'nobody'; // so a late failure opens no dialog
+    close();
+  }
+
+  /** @param {boolean} visible */
+  function setVisible(visible) {
+    if (visible === dialog.isConnected) return;
+    dialog.remove();
+    dialog.open = false; // unlike close(), this fires no event
+    if (!visible) return;
+    document.body.append(dialog);
+    dialog.showModal();
+    if (!form.ariaBusy && steps.length > 0) show(notice('info', 'Your login had ended. What you typed is kept.'));
+  }
+
+  /** @param {HTMLElement} [problem] */
+  function show(problem) {
     const { content, action } = steps.at(-1) ?? {};
-    const problem = error ? notice('bad', describe(error).text) : null;
-    const cancel = button(action ? 'Cancel' : 'Close', () => dialog.close());
+    const cancel = button(action ? 'Cancel' : 'Close', close);
     const back = steps.length > 1 && button('Back', () => {
       steps.pop();
       show();
@@ -59,19 +97,20 @@ export function openDialog(title, first, options = {}) {
 
   /** @param {Action['run']} run */
   async function advance(run) {
-    const stop = button('Close', () => dialog.close());
+    const stop = button('Close', close);
     fill(footer, h('span', { class: 'row grow muted', role: 'status' }, steps.length > 0 && [h('span', { class: 'spinner' }), 'Working…']), stop);
     form.ariaBusy = 'true';
     try {
       const next = await run(open.signal);
-      if (!next) return dialog.close();
+      if (!next) return close();
       if (next.replaces) steps.pop();
       steps.push(next);
       show();
     } catch (error) {
       // The failure of a write is news, even to somebody who has closed the dialog.
-      if (open.signal.aborted && error !== open.signal.reason) openDialog(title, { content: notice('bad', describe(error).text) });
-      show(error);
+      const problem = notice('bad', describe(error).text);
+      if (!open.signal.aborted) show(problem);
+      else if (error !== open.signal.reason && self.owner === bound.owner) openDialog(title, { content: problem });
     } finally {
       form.ariaBusy = null;
     }
@@ -82,16 +121,16 @@ export function openDialog(title, first, options = {}) {
     const action = steps.at(-1)?.action;
     if (action && !form.ariaBusy) advance(action.run);
   });
-  // The second half of a double click must not confirm the step that the first has brought.
-  footer.addEventListener('click', (event) => event.detail > 1 && event.preventDefault());
-  dialog.addEventListener('close', () => {
-    open.abort();
-    dialog.remove();
-    if (document.activeElement === document.body) document.querySelector('main')?.focus({ preventScroll: true }); // its button is gone
-  });
-  window.addEventListener('popstate', () => dialog.close(), { signal: open.signal });
-  document.body.append(dialog);
-  dialog.showModal();
+  // The second half of a double click must not press the button that the first has put under the pointer.
+  footer.addEventListener('click', (event) => {
+    if (event.detail <= 1) return;
+    event.preventDefault();
+    event.stopPropagation();
+  }, { capture: true });
+  dialog.addEventListener('close', close, { signal: open.signal });
+  window.addEventListener('popstate', close, { signal: open.signal });
+  dialogs.add(self);
+  setVisible(true);
   if (typeof first === 'function') {
     fill(body, loading());
     advance(first);
@@ -99,4 +138,5 @@ export function openDialog(title, first, options = {}) {
     steps.push(first);
     show();
   }
+  return close;
 }

@@ -6,7 +6,7 @@ import { hasCode } from '../api/failure.js';
 import { h } from '../lib/dom.js';
 import { count, sentence } from '../lib/format.js';
 import { diff } from './code.js';
-import { badge } from './controls.js';
+import { badge, facts } from './controls.js';
 import { pathText } from './path.js';
 import { notice } from './states.js';
 import { toast } from './toast.js';
@@ -23,6 +23,7 @@ const actions = /** @type {const} */ ({
  * @param {object} job
  * @param {string} job.label Of the button that starts it.
  * @param {(mode: {dryRun?: boolean, fingerprint?: string}, signal?: AbortSignal) => Promise<Schemas['Plan']>} job.send
+ * @param {[string, string | false | undefined][]} [job.scope] What has selected the changes, as terms and their descriptions.
  * @param {() => unknown} [job.done]
  * @param {AbortSignal} signal
  * @param {string} [news] Why there is a second preview.
@@ -46,6 +47,7 @@ export async function planStep(job, signal, news) {
   return {
     content: [
       news && notice('warning', news),
+      job.scope && h('div', { class: 'boxed' }, facts(job.scope)),
       h('p', {}, h('strong', {}, sentence(summary))),
       [...warnings, ...notes].map((warning) => notice('warning', sentence(warning))),
       total > 0 && changeList(changes, total),

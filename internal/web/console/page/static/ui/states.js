@@ -4,6 +4,7 @@
 
 import { describe } from '../api/failure.js';
 import { fill, h } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
 import { button } from './controls.js';
 import { icon } from './icons.js';
 
@@ -22,6 +23,26 @@ export function loading(text = 'Loading…') {
  */
 export function empty(name, title, text, action) {
   return h('div', { class: 'state plain' }, icon(name), h('strong', {}, title), text && h('p', {}, text), action);
+}
+
+/**
+ * Returns the state of a search without results. It says that there are none only if the search has no gaps.
+ * @param {IconName} name
+ * @param {string} title
+ * @param {string} text
+ * @param {(string | false | undefined)[]} gaps A sentence for each part that the search has not covered.
+ */
+export function noResults(name, title, text, gaps) {
+  const reasons = gaps.filter(Boolean).join(' ');
+  return reasons ? empty('alert', 'The result is incomplete', reasons) : empty(name, title, text);
+}
+
+/**
+ * Returns the gap that unreadable znodes leave, if there are any.
+ * @param {number} n
+ */
+export function unreadableGap(n) {
+  return n > 0 && `You have no permission to read ${plural(n, 'znode')}, so nothing at or below ${n === 1 ? 'it' : 'them'} is included.`;
 }
 
 /**

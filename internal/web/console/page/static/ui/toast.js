@@ -14,6 +14,10 @@ export function toast(text) {
   setTimeout(() => element.remove(), 4000);
 }
 
+export function clearToasts() {
+  shelf.replaceChildren();
+}
+
 /**
  * Puts text on the clipboard.
  * @param {string} text

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recall
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"time"
+
+	"paddock/internal/data/change"
+	"paddock/internal/data/tree"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/history/undo"
+	"paddock/proto"
+)
+
+const (
+	maxPause = time.Minute // between two transactions of one recursive deletion
+	maxStall = time.Hour   // the longest pause that still gets a warning
+)
+
+// Transaction returns the arguments of Undo that revert all of transaction z, which has changed something at or
+// below at. If z ends a recursive deletion, they include its earlier transactions.
+// The session may be unable to read the query's path, so the caller must show it only after Undo has succeeded.
+func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid) (past.Query, undo.Kinds, error) {
+	var last past.Change
+	root, onlyDeletes, outside := "", true, false
+	q := past.Query{Since: past.AtZxid(z), Until: past.AtZxid(z)}
+	err := r.files.Changes(ctx, q, func(c past.Change) error {
+		if !tree.Contains(r.abs("/"), c.Path) {
+			outside = true
+			return nil
+		}
+		root = cmp.Or(root, c.Path)
+		for !tree.Contains(root, c.Path) {
+			root = path.Dir(root)
+		}
+		last, onlyDeletes = c, onlyDeletes && c.Op == change.Delete
+		return nil
+	}, func(past.Gap) error { return nil })
+	if err != nil {
+		return q, undo.Kinds{}, err
+	}
+	if root == "" || !tree.Contains(root, r.abs(at)) {
+		return q, undo.Kinds{}, undo.ErrNothingChanged
+	}
+	if outside {
+		r.files.Warnf("the transaction also changed znodes outside the chroot, so those changes stay")
+	}
+	q.Path = r.rel(root)
+	if !onlyDeletes || last.Path != root {
+		return q, undo.Kinds{Values: true, Creates: true}, nil
+	}
+	q.Since, q.Sessions = past.AtZxid(r.deletionStart(ctx, last)), []int64{last.Session}
+	return q, undo.Kinds{}, nil
+}
+
+// deletionStart returns the first transaction of the recursive deletion that ends with last. Since then, that
+// session has done nothing else in the subtree, and has never paused for long.
+func (r *Reader) deletionStart(ctx context.Context, last past.Change) proto.Zxid {
+	first := last.Point
+	for {
+		earlier, didMore := r.deletionBefore(ctx, last, first, maxPause)
+		if didMore {
+			return cmp.Or(earlier.Zxid, first.Zxid)
+		}
+		if earlier.Zxid == 0 {
+			break
+		}
+		first = earlier
+	}
+	if stalled, _ := r.deletionBefore(ctx, last, first, maxStall); stalled.Zxid != 0 {
+		r.files.Warnf("the same session deleted more in this subtree over a minute earlier, and that is not " +
+			"restored: use Undo deletions")
+	}
+	return first.Zxid
+}
+
+// deletionBefore looks at what the session of last did in its subtree, in the span before end. It returns the first
+// deletion that only deletions follow, or a zero Point, and whether the session made any other change.
+func (r *Reader) deletionBefore(ctx context.Context, last past.Change, end past.Point,
+	span time.Duration) (first past.Point, didMore bool) {
+	since := end.Time.Add(-span)
+	if last.SessionStart.After(since) {
+		since = last.SessionStart
+	}
+	q := past.Query{Path: last.Path, Since: past.AtTime(since), Until: past.AtZxid(end.Zxid).Before(),
+		Who: past.Who{Sessions: []int64{last.Session}}}
+	var other proto.Zxid
+	// The files need not reach back that far, so an error only means that they show no earlier deletion.
+	_ = r.files.Changes(ctx, q, func(c past.Change) error {
+		if c.Op != change.Delete {
+			first, other = past.Point{}, c.Zxid
+		} else if first.Zxid == 0 && c.Zxid != other {
+			first = c.Point
+		}
+		return nil
+	}, func(past.Gap) error { return nil })
+	return first, other != 0
+}

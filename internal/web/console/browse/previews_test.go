@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse_test
+
+import (
+	"net/http"
+	"slices"
+	"testing"
+
+	"paddock/internal/test/consoletest"
+	"paddock/internal/test/testnet"
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+func TestCopyWritesOnlyTheValuesOfItsPreview(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/copy"
+		s.Create("/from", "new", "/from/child", "1", "/to", "old", "/to/surplus", "")
+		request := func() object {
+			return preview(s.Client, route, object{"path": "/from", "target": "/to", "existing": "overwrite", "prune": true},
+				`"removed","old":1,"text":"old"`, `"action":"delete","path":"/to/surplus"`)
+		}
+		for _, path := range []string{"/from", "/from/child"} {
+			body := request()
+			s.Set(path, "unseen")
+			s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+		}
+		s.want("/to", "old")
+		s.Do("POST", route, request()).Want(http.StatusOK)
+		s.want("/to/surplus", missing)
+	})
+}
+
+func TestCopyTakesALimitForCounters(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/from", "", "/from/a", "", "/from/b", "", "/from/c", "")
+		s.Remove("/from/a", "/from/b", "/from/c")
+		body := object{"path": "/from", "target": "/to", "maxRaise": 2}
+		s.Do("POST", "/api/v1/copy", body).Want(http.StatusConflict, "raise the limit")
+		body["maxRaise"] = 3
+		s.Do("POST", "/api/v1/copy", body).Want(http.StatusOK)
+	})
+}
+
+func TestACLOfASubtree(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/acl/subtree"
+		request := func() object {
+			return object{"path": "/a", "acl": []object{{"scheme": "world", "id": "anyone", "perms": "ra"}}}
+		}
+		s.Create("/a", "", "/a/b", "", "/a/b/c", "")
+		body := preview(s.Client, route, request(), "3 ACLs to replace", `"text":"world:anyone:ra"`)
+		s.Create("/a/late", "")
+		s.Do("POST", route, body).Want(http.StatusConflict, "Changed")
+		s.SetACL("/a/late", zk.ReadACL)
+		s.Do("POST", route, request()).Want(http.StatusForbidden, "nothing was written", "/a/late")
+		s.Remove("/a/late")
+		s.Do("POST", route, preview(s.Client, route, request())).Want(http.StatusOK, "3 ACLs replaced")
+		want := []zk.ACL{{Scheme: "world", ID: "anyone", Perms: zk.PermRead | zk.PermAdmin}}
+		if got, _, err := s.ZK.GetACL(t.Context(), "/a/b/c"); !slices.Equal(got, want) {
+			t.Errorf("the ACL is %v (%v)", got, err)
+		}
+	})
+}
+
+func TestZnodeSaysWhatIsInDoubt(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := consoletest.NewSite(t, true, zktest.WithSettings(map[string]string{"4lw.commands.whitelist": "srvr"}))
+		s.Create("/a", "", "/a/b", "")
+		s.Get("/api/v1/znode?path=/a/b").Want(http.StatusOK, `"subtreesUnknown":true`)
+		s.Get("/api/v1/znode?path=/&at=2099-01-01").Want(http.StatusOK, "the files end before")
+		s.Get("/api/v1/znode?path=/&at=1999-01-01").Want(http.StatusOK, "before the first transaction")
+	})
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package browse_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"paddock/internal/test/consoletest"
+	"paddock/internal/test/testnet"
+	"paddock/zk"
+	"paddock/zktest"
+)
+
+const undoTransaction = "/api/v1/history/undo-transaction"
+
+func setOp(path, value string) zk.Op { return zk.SetOp(path, []byte(value), zk.AnyVersion) }
+
+func TestUndoOfATransactionRevertsAllOfIt(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/a", "", "/a/x", "100", "/b", "", "/b/y", "0", "/b/gone", "old")
+		z := s.Must(s.ZK.Multi(t.Context(), setOp("/a/x", "40"), setOp("/b/y", "60"), zk.DeleteOp("/b/gone", -1),
+			zk.CreateOp("/b/new", nil, zk.OpenACL, 0)))
+		chrooted := consoletest.For(t, s.Servers+"/a", s.Dir)
+		preview(chrooted, undoTransaction, object{"path": "/x", "zxid": z}, `"total":1`, "outside the chroot")
+
+		body := preview(s.Client, undoTransaction, object{"path": "/a/x", "zxid": z}, "/b/y", "/b/gone", "/b/new")
+		s.Do("POST", undoTransaction, body).Want(http.StatusOK)
+		for path, value := range map[string]string{"/a/x": "100", "/b/y": "0", "/b/gone": "old", "/b/new": missing} {
+			s.want(path, value)
+		}
+	})
+}
+
+func TestUndoOfATransactionRevealsNoHiddenPart(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/m", "", "/m/open", "1", "/m/secret", "1")
+		s.Lock("/m/secret")
+		z := s.Must(s.ZK.Multi(t.Context(), setOp("/m/open", "2"), setOp("/m/secret", "2"),
+			zk.CreateOp("/m/secret-too", nil, zk.CreatorAllACL, 0)))
+		s.SetACL("/m/open", zk.ReadACL)
+		part := s.Do("POST", undoTransaction, object{"path": "/m/open", "zxid": z, "dryRun": true}).
+			Want(http.StatusOK, `"total":1`, "may not read", "the ACL of /m/open does not seem to allow")
+		if strings.Contains(part.Body, "secret") {
+			t.Errorf("the preview names an unreadable znode: %s", part.Body)
+		}
+
+		hidden := s.Set("/m/secret", "3")
+		right := s.Do("POST", undoTransaction, object{"path": "/m/secret", "zxid": hidden}).Want(http.StatusNotFound)
+		s.Do("POST", undoTransaction, object{"path": "/m/guess", "zxid": hidden}).Want(http.StatusNotFound, right.Body)
+	})
+}
+
+func TestUndoOfASlowRecursiveDeletion(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/u", "", "/u/job", "done")
+		s.Remove("/u/job")
+		for i := range 5 {
+			s.Create(fmt.Sprint("/u/", i), "kept")
+		}
+		for i := range 5 {
+			s.Remove(fmt.Sprint("/u/", i))
+			time.Sleep(40 * time.Second)
+		}
+		body := preview(s.Client, undoTransaction, object{"path": "/u", "zxid": s.Remove("/u")}, "6 znodes to create")
+		s.Do("POST", undoTransaction, body).Want(http.StatusOK)
+		s.want("/u/0", "kept")
+		s.want("/u/job", missing)
+
+		s.Create("/v", "", "/v/a", "")
+		s.Remove("/v/a")
+		time.Sleep(80 * time.Second)
+		preview(s.Client, undoTransaction, object{"path": "/v", "zxid": s.Remove("/v")}, "over a minute earlier")
+	})
+}
+
+func TestRestoreOpensNoValueOfAListedSubtree(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		settings := map[string]string{"acl.subtrees": "/*", "4lw.commands.whitelist": "*"}
+		s := consoletest.NewSite(t, true, zktest.WithSettings(settings))
+		s.Create("/app", "")
+		s.Lock("/app")
+		body := object{"path": "/app/key", "at": s.Create("/app/key", "secret"), "dryRun": true}
+		s.Set("/app/key", "public")
+		ann := s.As(consoletest.Ann)
+		ann.Do("POST", "/api/v1/history/restore", body).Want(http.StatusOK, "secret")
+		s.SetACL("/app", zk.OpenACL)
+		ann.Do("POST", "/api/v1/history/restore", body).Want(http.StatusConflict, "close the ACL of /app")
+	})
+}

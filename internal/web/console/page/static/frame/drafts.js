@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Edits that are not saved. They outlast a look at another znode, and a login that ends by itself.
+
+import { bound } from '../api/binding.js';
+import { textOf } from '../tree/save.js';
+
+/** @type {Map<string, import('../tree/save.js').Draft>} By draftKey. */
+export const drafts = new Map();
+
+/** @param {string} path */
+export function draftKey(path) {
+  return bound.owner + path;
+}
+
+/** Returns the paths of the drafts that differ from their znodes. */
+export function unsavedPaths() {
+  const edited = [...drafts.values()].filter(({ base, text, isNull }) => text !== textOf(base) || isNull !== base.value.null);
+  return edited.map(({ base }) => base.path);
+}
+
+window.addEventListener('beforeunload', (event) => {
+  if (unsavedPaths().length > 0) event.preventDefault();
+});
