@@ -156,7 +156,7 @@ export const tests = {
     await tab.visit('tree/busy');
     await replace(tab, 'a=1', 'a=2');
     await site.cli('set', '/busy', 'a=1\nb=2\nc=1\n');
-    await tab.page.route('**/merge/text', async (route) => {
+    await tab.page.route('**/merge/text*', async (route) => {
       await site.cli('set', '/busy', 'a=1\nb=2\nc=2\n');
       await route.continue();
     }, { times: 1 });

@@ -140,7 +140,7 @@ export const tests = {
         address, connections: 20 + 5 * n, requests_per_second: 900 + 300 * n + 200 * Math.sin(i / 20), latency_ms: 0.4 + n / 10, flush_ms: i % 3 ? null : 2 + n + Math.cos(i / 9),
       })),
     }));
-    await tab.page.route('**/ensemble/points', (route) => route.fulfill({ json: { points } }), { times: 1 });
+    await tab.page.route('**/ensemble/points*', (route) => route.fulfill({ json: { points } }), { times: 1 });
     await tab.visit('ensemble');
     const chart = tab.page.getByRole('figure', { name: 'Flush time' });
     const shows = (/** @type {number} */ minutes, /** @type {number} */ parts) => eventually(async () => {

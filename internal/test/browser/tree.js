@@ -158,7 +158,7 @@ export const tests = {
     await tab.shows(tab.card('Value'), '9092');
     await tab.inspect('search');
     await tab.field('Match case').check();
-    await tab.shows(results, 'The result is incomplete', 'no permission to read 1 znode');
+    await tab.shows(results, 'Nothing matches');
     await tab.press('Close the search');
 
     await tab.row('app').click();

@@ -19,7 +19,8 @@ func TestCopyWritesOnlyTheValuesOfItsPreview(t *testing.T) {
 		const route = "/api/v1/copy"
 		s.Create("/from", "new", "/from/child", "1", "/to", "old", "/to/surplus", "")
 		request := func() object {
-			return preview(s.Client, route, object{"path": "/from", "target": "/to", "existing": "overwrite", "prune": true},
+			body := object{"path": "/from", "target": "/to", "existing": "overwrite", "prune": true}
+			return preview(s.Client, route, body,
 				`"removed","old":1,"text":"old"`, `"action":"delete","path":"/to/surplus"`)
 		}
 		for _, path := range []string{"/from", "/from/child"} {

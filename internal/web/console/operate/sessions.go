@@ -83,7 +83,8 @@ func checkHolder(c *api.Call, id proto.SessionID) error {
 	}
 	isSession := func(p locks.Party) bool { return p.Session == id.String() }
 	if len(now.Locks) == 0 || !slices.ContainsFunc(now.Locks[0].Holders, isSession) {
-		return api.Errorf(http.StatusConflict, "NoHolder", "session %s no longer holds %s, so it was not ended", id, lock)
+		return api.Errorf(http.StatusConflict, "NoHolder", "session %s no longer holds %s, so it was not ended",
+			id, lock)
 	}
 	return nil
 }
@@ -123,9 +124,11 @@ func adminError(err error) error {
 	case refused && refusal.Status == http.StatusNotFound:
 		return api.Errorf(http.StatusNotFound, "NoSession", "%v", err)
 	case refused && refusal.Status == http.StatusServiceUnavailable:
-		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).WithHint("Set admin.control.enabled=true in zoo.cfg.")
+		return api.Errorf(http.StatusNotImplemented, "Unimplemented", "%v", err).
+			WithHint("Set admin.control.enabled=true in zoo.cfg.")
 	case refused:
 		return unavailable(err)
 	}
-	return unavailable(err).WithHint("Check --admin. An admin server listens only on loopback unless admin.serverAddress is set.")
+	return unavailable(err).
+		WithHint("Check --admin. An admin server listens only on loopback unless admin.serverAddress is set.")
 }
