@@ -107,7 +107,7 @@ export const tests = {
   async 'the ensemble shows its members, charts and findings, and hands over'(tab, { kind, servers }) {
     const members = tab.card('Members');
     await tab.visit('ensemble');
-    await tab.shows(members, ...servers.map(({ address }) => address), kind === 'paddock' ? /leader\s[^]*follower|follower\s[^]*leader/ : /standalone\s+3\.9/);
+    await tab.shows(members, ...servers.map(({ address }) => address), kind === 'paddock' ? /leader\s[^]*follower|follower\s[^]*leader/ : /standalone\s+–\s+3\.9/);
     await tab.shows(tab.card('Doctor'), /examined \d server/, `paddock doctor ${servers[0]?.config}`);
     for (const title of ['Requests', 'Latency', 'Connections', 'Flush time']) {
       const lines = tab.page.getByRole('figure', { name: title }).locator('.line');
