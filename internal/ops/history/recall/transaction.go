@@ -5,6 +5,7 @@ package recall
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/proto"
+	"paddock/zk"
 )
 
 const (
@@ -25,12 +27,16 @@ const (
 // The session may be unable to read the query's path, so the caller must show it only after Undo has succeeded.
 func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid) (past.Query, undo.Kinds, error) {
 	var last past.Change
+	var ephemerals []string
 	root, onlyDeletes, outside := "", true, false
 	q := past.Query{Since: past.AtZxid(z), Until: past.AtZxid(z)}
 	err := r.files.Changes(ctx, q, func(c past.Change) error {
 		if !tree.Contains(r.abs("/"), c.Path) {
 			outside = true
 			return nil
+		}
+		if c.Op == change.Create && c.Owner == c.Session {
+			ephemerals = append(ephemerals, r.rel(c.Path))
 		}
 		root = cmp.Or(root, c.Path)
 		for !tree.Contains(root, c.Path) {
@@ -48,12 +54,29 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid) (past
 	if outside {
 		r.files.Warnf("the transaction also changed znodes outside the chroot, so those changes stay")
 	}
+	r.noteEphemerals(ctx, ephemerals, z)
 	q.Path = r.rel(root)
 	if !onlyDeletes || last.Path != root {
 		return q, undo.Kinds{Values: true, Creates: true}, nil
 	}
 	q.Since, q.Sessions = past.AtZxid(r.deletionStart(ctx, last)), []int64{last.Session}
 	return q, undo.Kinds{}, nil
+}
+
+// noteEphemerals warns of the ephemeral znodes that transaction z has created, because Undo deletes none.
+// It names only those that the session can read.
+func (r *Reader) noteEphemerals(ctx context.Context, paths []string, z proto.Zxid) {
+	unnamed := len(paths) > maxListed
+	for _, at := range paths[:min(len(paths), maxListed)] {
+		_, stat, err := r.client.Get(ctx, at)
+		if err == nil && stat.Czxid == z {
+			r.files.Warnf("%s is left: it is ephemeral, so it stays until its session ends", at)
+		}
+		unnamed = unnamed || err != nil && !errors.Is(err, zk.ErrNoNode)
+	}
+	if unnamed {
+		r.files.Warnf("the transaction created other ephemeral znodes, which stay until their session ends")
+	}
 }
 
 // deletionStart returns the first transaction of the recursive deletion that ends with last. Since then, that

@@ -69,9 +69,11 @@ func checkSessions(q past.Query, target *undo.Target) error {
 	return nil
 }
 
+// maxListed bounds the znodes that warnings name as left.
+const maxListed = 20
+
 // describeLeft returns a warning for each of the first paths, and counts the others.
 func describeLeft(left []undo.Left) (warnings []string) {
-	const maxListed = 20
 	for _, l := range left[:min(len(left), maxListed)] {
 		warnings = append(warnings, fmt.Sprintf("%s is left: %s", l.Path, l.Why()))
 	}

@@ -48,7 +48,7 @@ func (t *Target) Restrict(allow func(path string, acl []zk.ACL) bool) (dropped b
 	maps.DeleteFunc(t.changes, func(key sessionPath, n *tally) bool { return !needed[key.path] || hidden(key, n) })
 	maps.DeleteFunc(t.lost, hidden)
 	maps.DeleteFunc(t.stillLost, func(key sessionPath, _ bool) bool { return t.lost[key] == nil })
-	t.notes = nil // they are about changes outside the selection, which allow has not seen
+	t.notes = t.publicNotes // they are about changes outside the selection, which allow has not seen
 	if len(t.records) == 0 {
 		err = ErrNothingDeleted
 	}

@@ -47,6 +47,7 @@ type Target struct {
 	gaps         []string   // why selected changes may be missing
 	warnings     []string
 	notes        []string
+	publicNotes  []string // the same without details, for Restrict
 	unmatched    error
 	changes      tallies // the selected ones, until sessions replaces them
 	sessions     []Session
@@ -119,7 +120,8 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	t := s.newTarget(s.records, kinds)
 	t.from, t.to, t.since, t.until = s.first, s.last, s.rangeFirst, s.rangeLast
 	t.changes, t.gaps, t.unmatched = s.changes, append(s.gaps, choice.gaps()...), choice.unmatched(q.Path)
-	t.notes, t.deletesOutside = s.notes(ctx), s.deletesOutside
+	t.deletesOutside = s.deletesOutside
+	t.notes, t.publicNotes = s.notes(ctx)
 	for key := range s.lost {
 		if kinds.deletions() && s.bereft[key.session] && s.znodes[key.path] == nil {
 			t.stillLost[key] = true
@@ -143,21 +145,24 @@ func (t *Target) Unmatched() error { return t.unmatched }
 // same changes in a later run.
 func (t *Target) Range() (since, until proto.Zxid) { return t.since, t.until }
 
-// notes says which work of the chosen authors lies outside the selection.
-func (s *search) notes(ctx context.Context) (notes []string) {
+// notes says which work of the chosen authors lies outside the selection. The public ones name no session,
+// transaction or count, and no flag.
+func (s *search) notes(ctx context.Context) (notes, public []string) {
 	if n := len(s.creations); n > 0 {
 		notes = append(notes, fmt.Sprintf("the chosen authors also created %d of the znodes in this subtree; "+
 			"to revert that too, add --creates", n))
 	}
 	if m := s.multis; m.count > 0 {
-		notes = append(notes, "a selected multi also changed znodes outside this subtree, which stay as they are: "+
-			andMore(m.first.String(), m.count))
+		const text = "a selected multi also changed znodes outside this subtree, which stay as they are"
+		notes = append(notes, text+": "+andMore(m.first.String(), m.count))
+		public = append(public, text)
 	}
 	if z := s.earlierDeletion(ctx); z != 0 {
 		notes = append(notes, fmt.Sprintf("the range may begin in the middle of a deletion: session %s already "+
 			"deleted znodes in this subtree at %s, and those are not restored", proto.SessionID(s.opening.Session), z))
+		public = append(public, "the range may begin in the middle of a deletion, whose earlier part is not restored")
 	}
-	return notes
+	return notes, public
 }
 
 // earlierDeletion looks for a deletion by the first deleting session, shortly before the range. It returns 0 if none.

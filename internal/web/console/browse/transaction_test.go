@@ -94,3 +94,29 @@ func TestRestoreOpensNoValueOfAListedSubtree(t *testing.T) {
 		ann.Do("POST", "/api/v1/history/restore", body).Want(http.StatusConflict, "close the ACL of /app")
 	})
 }
+
+func TestUndoOfATransactionListsItsEphemeralZnodes(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/e", "1")
+		z := s.Must(s.ZK.Multi(t.Context(), setOp("/e", "2"), zk.CreateOp("/e/owner", nil, zk.OpenACL, zk.Ephemeral),
+			zk.CreateOp("/e/secret", nil, zk.CreatorAllACL, zk.Ephemeral)))
+		got := s.Do("POST", undoTransaction, object{"path": "/e", "zxid": z, "dryRun": true}).
+			Want(http.StatusOK, `"total":1`, "/e/owner is left", "other ephemeral znodes")
+		if strings.Contains(got.Body, "secret") {
+			t.Errorf("the preview names an unreadable znode: %s", got.Body)
+		}
+	})
+}
+
+func TestUndoOfARangeSaysWhatLiesOutsideIt(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/history/undo"
+		s.Create("/a", "", "/a/x", "", "/b", "", "/c", "", "/c/first", "")
+		z := s.Must(s.ZK.Multi(t.Context(), zk.DeleteOp("/a/x", -1), zk.DeleteOp("/b", -1)))
+		preview(s.Client, route, object{"path": "/a", "since": z}, `"total":1`, "outside this subtree")
+		s.Remove("/c/first")
+		preview(s.Client, route, object{"path": "/c", "since": s.Remove("/c")}, `"total":1`, "middle of a deletion")
+	})
+}
