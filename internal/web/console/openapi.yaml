@@ -518,6 +518,7 @@ paths:
       operationId: saveSubtreeAcl
       tags: [tree]
       summary: Give every znode of a subtree one ACL, as the shell's setAcl -R does.
+      description: 409 LockOut if the ACL may lock the caller out, unless the request has a preview's fingerprint.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true

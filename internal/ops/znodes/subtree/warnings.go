@@ -75,7 +75,7 @@ func (p *Copy) Warnings() (texts []string) {
 		fmt.Sprintf("new top-level znodes get the ACL of %s, which protects the source", p.models[closedTop]))
 	add(p.changed[closedCopy], fmt.Sprintf("znodes that anyone could read get the ACL of %s, "+
 		"which protects them in the source if acl.subtrees lists it", p.models[closedCopy]))
-	add(p.reopened, WarnReopened+" (to avoid this, keep existing znodes with -k)")
+	add(p.reopened, WarnReopened+" (to avoid this, keep existing znodes instead of overwriting them)")
 	add(p.openedTop, "top-level znodes get an ACL that is open to all, although the root is protected")
 	add(p.opened, "znodes get an ACL that is open to all (unless acl.subtrees lists a closed ancestor), "+
 		"although their parents are protected")

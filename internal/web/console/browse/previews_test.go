@@ -5,6 +5,7 @@ package browse_test
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"paddock/internal/test/consoletest"
@@ -75,5 +76,31 @@ func TestZnodeSaysWhatIsInDoubt(t *testing.T) {
 		s.Get("/api/v1/znode?path=/a/b").Want(http.StatusOK, `"subtreesUnknown":true`)
 		s.Get("/api/v1/znode?path=/&at=2099-01-01").Want(http.StatusOK, "the files end before")
 		s.Get("/api/v1/znode?path=/&at=1999-01-01").Want(http.StatusOK, "before the first transaction")
+	})
+}
+
+func TestACLOfASubtreeLocksOutOnlyAfterAPreview(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		const route = "/api/v1/acl/subtree"
+		s.Create("/a", "", "/a/b", "")
+		body := object{"path": "/a", "acl": []object{{"scheme": "world", "id": "anyone", "perms": "r"}}}
+		s.Do("POST", route, body).Want(http.StatusConflict, "LockOut")
+		body = preview(s.Client, route, body, "2 ACLs to replace", "may not let you")
+		s.Do("POST", route, body).Want(http.StatusOK, "2 ACLs replaced")
+	})
+}
+
+func TestCopyAdvisesNoFlag(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		s.Create("/public", "", "/closed", "")
+		s.SetACL("/public", append(slices.Clone(zk.CreatorAllACL), zk.ReadACL...))
+		s.Lock("/closed")
+		body := object{"path": "/public", "target": "/closed", "existing": "overwrite", "dryRun": true}
+		got := s.As(consoletest.Ann).Do("POST", "/api/v1/copy", body).Want(http.StatusOK, "keep existing znodes")
+		if strings.Contains(got.Body, "-k") {
+			t.Errorf("the preview names a flag of the shell: %s", got.Body)
+		}
 	})
 }

@@ -5,6 +5,7 @@ package browse
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/subtree"
@@ -49,6 +50,10 @@ func saveSubtreeACL(r request, b *subtreeACL) error {
 		p.Warnings = append(p.Warnings, fmt.Sprint(subtree.WarnReopened, ": ", reopened))
 	}
 	if p.Total > 0 && !r.keepsControl(list) {
+		if !b.DryRun && b.Fingerprint == "" { // the caller has not seen the warning
+			return api.Errorf(http.StatusConflict, "LockOut", "the ACL may lock you out of %s", b.Path).
+				WithHint("Add your credentials, or send the fingerprint of a preview.")
+		}
 		p.Warnings = append(p.Warnings, "Your credentials may not let you read these znodes or change their ACLs again.")
 	}
 	return r.carryOut(p, b.consent, func() error {
