@@ -76,6 +76,23 @@ export const tests = {
     await Promise.all([other, ...servers.slice(2)].map((program) => program.stop()));
   },
 
+  async 'the bar doubts the quorum only if it has lost sight of members'(tab, { kind }) {
+    if (kind === 'apache') return;
+    let reachable = 1; // as behind a tunnel to one member
+    await tab.page.route('**/api/v1/ensemble?*', (route) => {
+      const members = [0, 1, 2].map((i) => ({ address: `zk${i}:2181`, state: i < reachable ? 'ready' : 'down' }));
+      return route.fulfill({ json: { members, notes: [] } });
+    });
+    await tab.visit('tree');
+    await tab.shows(tab.page.locator('.connection'), '1 of 3 ready');
+    assert.ok(await tab.page.locator('.outage').isHidden());
+    reachable = 3;
+    await tab.shows(tab.page.locator('.connection'), 'Connected');
+    reachable = 1;
+    await tab.shows(tab.page.locator('.outage'), 'may have no quorum');
+    await tab.page.unrouteAll();
+  },
+
   async 'a second ensemble says what to switch on, and the page outlasts outages'(tab, { kind, address }) {
     const bare = await standalone(kind);
     await put(bare.address, { '/only-here': 'before' });

@@ -22,6 +22,7 @@ export function monitor(signal) {
   let outage;
   /** @type {ReturnType<typeof healthOf> | undefined} */
   let health;
+  let wereReady = 0;
 
   function update() {
     const problem = health?.problem || outage;
@@ -50,9 +51,10 @@ export function monitor(signal) {
     while (!visible.aborted) {
       const news = await call('get', '/api/v1/ensemble', { signal: visible }).catch(() => undefined);
       if (visible.aborted) return;
-      health = news && healthOf(news.members);
+      health = news && healthOf(news.members, wereReady);
+      wereReady = Math.max(wereReady, health?.ready ?? 0);
       update();
-      await sleep(1500, visible);
+      await sleep(1000, visible);
     }
   });
 }
