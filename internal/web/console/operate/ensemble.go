@@ -21,6 +21,8 @@ type overview struct {
 	Time    time.Time `json:"time"`
 	Members []member  `json:"members"`
 	Notes   []string  `json:"notes"`
+
+	roster roster
 }
 
 type member struct {
@@ -39,16 +41,33 @@ func (o *Operator) ensemble(c *api.Call) error {
 	return c.JSON(v)
 }
 
-func (s *state) takeOverview(ctx context.Context) (overview, error) {
+// poll returns the members and their vitals. It asks the known ones first, and reports a new failure at once,
+// because a search for members would wait for a frozen one several times.
+func (s *state) poll(ctx context.Context, last overview) (roster, []top.Vitals, error) {
+	known := last.roster.Addrs()
+	vitals := s.vitals.at(s.Ensemble, known).Vitals(ctx)
+	for _, v := range vitals {
+		wasUp := func(m member) bool { return m.Addr == v.Addr && m.State != words.Down }
+		if v.State == words.Down && slices.ContainsFunc(last.Members, wasUp) {
+			return last.roster, vitals, nil
+		}
+	}
 	r, err := s.members(ctx)
+	if err == nil && !slices.Equal(r.Addrs(), known) {
+		vitals = s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
+	}
+	return r, vitals, err
+}
+
+func (s *state) takeOverview(ctx context.Context) (overview, error) {
+	r, vitals, err := s.poll(ctx, s.overview.value) // get holds its mutex
 	if err != nil {
 		return overview{}, err
 	}
-	v := overview{Time: time.Now().UTC(), Notes: []string{}}
+	v := overview{Time: time.Now().UTC(), Notes: []string{}, roster: r}
 	if r.note != "" {
 		v.Notes = append(v.Notes, r.note)
 	}
-	vitals := s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
 	var refusing []string
 	for _, m := range r.List {
 		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the server list has no client address: name it in --server"})
