@@ -30,8 +30,8 @@ func (p *Pipeline) mayResume(c *Client) bool {
 	return !p.opt.ACL.Isolates() || session.MayResume(c.connectRequest.SessionID, c.certificateIdentity())
 }
 
-// refuseOtherIdentity returns the reason for the log. While the session lives, c gets no response: "expired" would
-// make its owner give it up, although another member may see the certificate that this one did not ask for.
+// refuseOtherIdentity sends "expired" only if the session has ended, and returns the reason for the log. The owner of
+// a live session would give it up, although another member may ask for its certificate and accept it.
 // canServe must have passed, so that this server knows every session in which the client has seen a response.
 func (p *Pipeline) refuseOtherIdentity(c *Client) (why string) {
 	id := c.connectRequest.SessionID

@@ -34,7 +34,7 @@ type Difference struct {
 }
 
 // Diff calls visit for the missing and changed znodes at target, and then for the surplus ones. It ignores counters,
-// ephemeral znodes and /zookeeper. The ACL that a copy gives a znode in order to keep it closed is no difference.
+// ephemeral znodes and /zookeeper. The ACL that a copy gives a new znode in order to keep it closed is no difference.
 func Diff(ctx context.Context, site *Site, d *Dump, target string, withACL bool, line progress.Reporter,
 	visit func(*Difference) error) error {
 	if err := zk.CheckPath(target); err != nil {

@@ -105,7 +105,7 @@ func (c *comparison) chooseACL(ctx context.Context, s *slot) error {
 	return nil
 }
 
-// findStrictest sets c.strictest to the source's root or that of its ancestors which gives everyone least.
+// findStrictest sets c.strictest to whichever of the source's root and its ancestors is least public.
 func (c *comparison) findStrictest(ctx context.Context) error {
 	if c.strictest != nil {
 		return nil
