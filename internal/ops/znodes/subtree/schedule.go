@@ -98,7 +98,8 @@ func (p *Copy) write(ctx context.Context, s *step, children int) (w *Write, lost
 	if w.Create {
 		w.Interim = w.ACL
 	}
-	if w.skips = max(0, int(s.Counter)-children); w.skips > 0 && w.skips <= p.opt.MaxRaise {
+	w.skips = max(0, int(s.Counter)-children)
+	if w.skips > 0 && w.skips <= p.opt.MaxRaise {
 		if w.Create {
 			err = p.plan.widen(ctx, w)
 		} else {
