@@ -58,7 +58,7 @@ var sessionMutants = []mutant{
 	}, aimAtHandshakes, "the older of two handshakes"},
 
 	{"session-id-reused-f7668cb", "request/pipeline", []string{
-		"- 1; p.sessions.Get(id) == nil", "- 1; BUG || p.sessions.Get(id) == nil",
+		"(c); p.sessions.Get(id) == nil", "(c); BUG || p.sessions.Get(id) == nil",
 	}, aimAtClock, "the session of another client"},
 
 	{"late-write-after-disconnect-ae80d0b", "request/pipeline", []string{
