@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"paddock/internal/sys/buildinfo"
-	"paddock/internal/sys/guard"
+	"paddock/internal/sys/supervise"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testport"
@@ -44,7 +44,7 @@ const beShell = "PADDOCK_TEST_SHELL"
 
 func TestMain(m *testing.M) {
 	testutil.UnsetConnectionVariables()
-	guard.Main()
+	supervise.Main()
 	time.Local = time.UTC
 	if os.Getenv("PADDOCK_TIMED") == "" {
 		releaseWait = servertest.Patience // a stall of the machine would cause a warning

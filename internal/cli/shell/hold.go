@@ -14,7 +14,7 @@ import (
 
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/duration"
-	"paddock/internal/sys/guard"
+	"paddock/internal/sys/supervise"
 	"paddock/zk"
 	"paddock/zk/recipes"
 )
@@ -135,7 +135,7 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 		return notStarted(err)
 	}
 	notice := c.SessionTimeout() / 8 // a lease begins with more than a sixth
-	cmd := guard.Command{
+	cmd := supervise.Command{
 		Path: program, Args: a.words[1:], Env: append(os.Environ(), fmt.Sprint("PADDOCK_FENCE=", h.Fence())),
 		Stdin: s.programInput(), Stdout: s.out.w, Stderr: s.err.w,
 		Left: timeLeft(c, h, min(goneWait, notice)), Notice: notice,
@@ -146,12 +146,12 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 	s.lendTerminal()
 	status, err := cmd.Run(ctx)
 	switch cause := context.Cause(h.Context()); {
-	case err == guard.ErrEscaped:
+	case err == supervise.ErrEscaped:
 		return statusError{exitFailed, badf("The program started a background process that cannot be found or "+
 			"stopped. That process is still running without holding %s.", a.word(0))}
-	case err == guard.ErrExpired && errors.Is(cause, recipes.ErrLost):
+	case err == supervise.ErrExpired && errors.Is(cause, recipes.ErrLost):
 		return statusError{exitLost, badf("Lost %s: another client has deleted the holder's znode. The program was stopped.", a.word(0))}
-	case err == guard.ErrExpired:
+	case err == supervise.ErrExpired:
 		return statusError{exitLost, badf("Lost %s: the session was not renewed in time and may expire. "+
 			"The program was stopped.", a.word(0))}
 	case err != nil:
@@ -193,7 +193,7 @@ func (s *shell) acquire(ctx context.Context, c *zk.Client, a *arguments) (*recip
 	return nil, err
 }
 
-// timeLeft returns a function for guard.Command.Left. Once the hold is lost, at most grace is left.
+// timeLeft returns a function for supervise.Command.Left. Once the hold is lost, at most grace is left.
 func timeLeft(c *zk.Client, h *recipes.Hold, grace time.Duration) func() time.Duration {
 	var end time.Time
 	return func() time.Duration {

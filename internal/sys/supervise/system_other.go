@@ -2,7 +2,7 @@
 
 //go:build unix && !linux && !darwin && !freebsd
 
-package guard
+package supervise
 
 import "errors"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package guard runs a command for as long as a lease lasts. When the lease ends, neither the command
+// Package supervise runs a command for as long as a lease lasts. When the lease ends, neither the command
 // nor a process that it started is left.
 //
 // A second process of this program, the guard, starts the command and keeps the time. So the promise
@@ -10,7 +10,7 @@
 // the parent of their orphans, and Windows keeps them in a job. On macOS the guard looks ten times a second
 // for processes that are in the command's group, show the inherited variable PADDOCK_GUARD_…, or were seen beside
 // their parent. One can hide from that: see [ErrEscaped].
-package guard
+package supervise
 
 import (
 	"context"

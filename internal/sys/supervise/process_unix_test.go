@@ -2,7 +2,7 @@
 
 //go:build unix
 
-package guard
+package supervise
 
 import (
 	"io"

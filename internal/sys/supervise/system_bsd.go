@@ -2,7 +2,7 @@
 
 //go:build unix && !linux
 
-package guard
+package supervise
 
 import (
 	"os"
