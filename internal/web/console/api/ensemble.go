@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/history/chains"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/zk"
@@ -31,7 +31,7 @@ type Ensemble struct {
 	Prefix string   // below which the gateway's routes also reach it, such as "/zk1"
 	Users  []string // "user:password" of those who may use it; none is everyone who has logged in
 
-	archive  recall.Archive
+	archive  visible.Archive
 	findings findings
 	releases releases
 	subtrees liveSubtrees

@@ -9,8 +9,8 @@ import (
 	"net/http"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
 	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/sys/memlimit"
@@ -101,9 +101,9 @@ func explain(err error) error {
 	case errors.Is(err, undo.ErrChangedAgain):
 		return as(http.StatusConflict, "Differs",
 			"To overwrite the later change, view the znode as it was before and choose Restore this value.")
-	case errors.Is(err, recall.ErrUnknownSession):
+	case errors.Is(err, visible.ErrUnknownSession):
 		return badRequest(err)
-	case errors.Is(err, recall.ErrExposed):
+	case errors.Is(err, visible.ErrExposed):
 		return as(http.StatusConflict, "Refused", "")
 	case errors.Is(err, memlimit.ErrLow):
 		return as(http.StatusServiceUnavailable, "Unavailable", "Run the console where it has as much memory as a server.")

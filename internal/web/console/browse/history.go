@@ -12,7 +12,7 @@ import (
 
 	changes "paddock/internal/data/change"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
@@ -20,12 +20,12 @@ import (
 	"paddock/zk"
 )
 
-func (r request) history() (*recall.Reader, error) {
+func (r request) history() (*visible.Reader, error) {
 	return r.History(r.client)
 }
 
 // at returns the moment of the parameter "at", and a reader for it.
-func (r request) at() (past.Moment, *recall.Reader, error) {
+func (r request) at() (past.Moment, *visible.Reader, error) {
 	m, err := moment(r.Call, "at", r.Query("at"))
 	if err != nil {
 		return m, nil, err
@@ -90,9 +90,9 @@ func authorOf(session int64, by past.Author) author {
 }
 
 // filter reads the parameters that narrow a list by kind, author and path.
-func (r request) filter() (recall.Filter, error) {
+func (r request) filter() (visible.Filter, error) {
 	query := r.R.URL.Query()
-	f := recall.Filter{Author: query.Get("author"), Hidden: query["hide"], Complete: r.authors()}
+	f := visible.Filter{Author: query.Get("author"), Hidden: query["hide"], Complete: r.authors()}
 	for _, op := range query["op"] {
 		if !slices.Contains([]changes.Op{changes.Create, changes.SetData, changes.SetACL, changes.Delete}, changes.Op(op)) {
 			return f, api.BadRequest("op must be create, setData, setACL or delete")
@@ -134,7 +134,7 @@ func listHistory(r request, root string) error {
 	if err := cmp.Or(err1, err2, err3, err4, err5); err != nil {
 		return err
 	}
-	found, err := history.List(r.Context(), q, filter, recall.Limits{Changes: limit, Transactions: transactions})
+	found, err := history.List(r.Context(), q, filter, visible.Limits{Changes: limit, Transactions: transactions})
 	if err != nil {
 		return err
 	}

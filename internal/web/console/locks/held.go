@@ -14,7 +14,7 @@ import (
 	"paddock/internal/data/change"
 	"paddock/internal/data/contender"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/zk"
 )
 
@@ -59,7 +59,7 @@ func blockers(name string) (waitsFor func(sibling string) bool, contends bool) {
 
 // HeldSince returns when the znode at holder got its lock or its lead: when the last one that it had to
 // wait for was deleted, or else at its creation. The error is past.ErrNotCovered if the files cannot tell.
-func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder string) (time.Time, error) {
+func HeldSince(ctx context.Context, c *zk.Client, history *visible.Reader, holder string) (time.Time, error) {
 	dir := path.Dir(holder)
 	_, own, err := c.Get(ctx, holder)
 	if err != nil {
@@ -77,7 +77,7 @@ func HeldSince(ctx context.Context, c *zk.Client, history *recall.Reader, holder
 		"requested the lock", past.ErrNotCovered, dir)
 	q, current := past.Query{Path: dir, Since: past.AtZxid(own.Czxid)}, false
 	for {
-		page, err := history.List(ctx, q, recall.Filter{}, recall.Limits{Changes: 1000, Transactions: 1000})
+		page, err := history.List(ctx, q, visible.Filter{}, visible.Limits{Changes: 1000, Transactions: 1000})
 		if err != nil {
 			return time.Time{}, err
 		} else if len(page.Gaps) > 0 {

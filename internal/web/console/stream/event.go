@@ -14,7 +14,7 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/znode"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
@@ -107,7 +107,7 @@ func newFrame(op change.Op, path string, data []byte, at position, id string) *f
 	return &frame{at, path, encode(eventNames[op], id, e)}
 }
 
-func framesOf(steps []recall.Step) (frames []*frame) {
+func framesOf(steps []visible.Step) (frames []*frame) {
 	for _, s := range steps {
 		at := position{s.Zxid, s.Index}
 		id := at

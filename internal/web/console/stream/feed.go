@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"sync"
 
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
 )
 
 // maxBacklog bounds the bytes that wait for one stream. The streams of a feed share them.
-const maxBacklog = recall.MaxBatch
+const maxBacklog = visible.MaxBatch
 
 // A topic is what the streams of a feed have in common.
 type topic struct {
@@ -40,8 +40,8 @@ type feed struct {
 	users    int // the hub's mutex guards it
 
 	begin sync.Once
-	ready chan struct{} // closed at the first restart
-	scope *recall.Scope // of a feed with a tail; set before ready is closed
+	ready chan struct{}  // closed at the first restart
+	scope *visible.Scope // of a feed with a tail; set before ready is closed
 
 	reading   sync.Mutex // lets one stream at a time read the state of a single znode; guards the next two
 	state     *frame     // the last one that was read

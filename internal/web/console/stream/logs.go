@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
@@ -28,7 +28,7 @@ const (
 type logReader struct {
 	hub      *hub
 	ensemble *api.Ensemble
-	replayer *recall.Replayer
+	replayer *visible.Replayer
 	cancel   context.CancelFunc
 	current  atomic.Pointer[logStatus]
 
@@ -44,7 +44,7 @@ func (h *hub) joinLogs(e *api.Ensemble, c *zk.Client) *logReader {
 	l := h.logs[e]
 	if l == nil {
 		ctx, cancel := context.WithCancel(context.Background())
-		l = &logReader{hub: h, ensemble: e, replayer: recall.NewReplayer(ctx, e.OpenFiles), cancel: cancel, sessions: map[*zk.Client]int{}}
+		l = &logReader{hub: h, ensemble: e, replayer: visible.NewReplayer(ctx, e.OpenFiles), cancel: cancel, sessions: map[*zk.Client]int{}}
 		l.current.Store(&logStatus{changed: make(chan struct{})})
 		h.logs[e] = l
 		go l.run(ctx)
@@ -152,14 +152,14 @@ func (l *logReader) follow(ctx context.Context, c *zk.Client) error {
 func (l *logReader) open(ctx context.Context, c *zk.Client, t *tail) error {
 	var start proto.Zxid
 	_, err := l.watchTime(usualLoad, func() (err error) {
-		if start, err = recall.Now(ctx, c); err != nil {
+		if start, err = visible.Now(ctx, c); err != nil {
 			return err
 		}
 		files, err := l.ensemble.ProvenFiles(ctx, c)
 		if err != nil {
 			return err
 		}
-		t.Follower = recall.Follow(ctx, files, start)
+		t.Follower = visible.Follow(ctx, files, start)
 		return t.Advance(start)
 	})
 	if errors.Is(err, past.ErrBehind) {
@@ -192,7 +192,7 @@ func (l *logReader) watchTime(usual time.Duration, work func() error) (prompt bo
 
 // A tail is one opening of the files.
 type tail struct {
-	*recall.Follower
+	*visible.Follower
 	committed atomic.Int64  // the highest zxid that was announced
 	announced chan struct{} // wakes the logReader
 }
@@ -213,7 +213,7 @@ func (t *tail) poll(ctx context.Context, c *zk.Client) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
 	for {
-		z, err := recall.Now(ctx, c)
+		z, err := visible.Now(ctx, c)
 		if err != nil {
 			return err
 		}

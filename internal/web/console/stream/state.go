@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/znode"
 	"paddock/proto"
@@ -17,7 +17,7 @@ import (
 // last event can have an exact id, so a caller that leaves earlier gets the state again.
 func (s *stream) sendState(f *feed, lost string) error {
 	ctx, exact := s.Context(), f.tail != nil
-	start, err := recall.Now(ctx, f.client)
+	start, err := visible.Now(ctx, f.client)
 	if err != nil {
 		return err
 	}

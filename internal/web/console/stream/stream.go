@@ -5,7 +5,7 @@
 // With --from, one logReader reads the logs for all streams of an ensemble. The streams of one session
 // and address share a feed. It has one watch, and judges and encodes each change once. Sessions share
 // no feed, so the server decides what each of them sees. The logReader waits for no feed, and a feed
-// for no stream: one that falls behind gets the missing changes from the logReader's memory, or else from a recall.Replayer.
+// for no stream: one that falls behind gets the missing changes from the logReader's memory, or else from a visible.Replayer.
 package stream
 
 import (

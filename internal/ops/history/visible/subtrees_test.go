@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package recall_test
+package visible_test
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
 	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
 	"paddock/internal/test/testnet"
@@ -126,7 +126,7 @@ func TestUndoOfAParentBelowAListedZnode(t *testing.T) {
 		must(t, err)
 		files, err := past.Locate(server.DataDir())
 		must(t, err)
-		r := new(recall.Archive).Reader(files, server.Connect(), subtree.Rights{})
+		r := new(visible.Archive).Reader(files, server.Connect(), subtree.Rights{})
 		r.Subtrees = acl.NewSubtrees([]string{"/*", "/shop/a/public"})
 		_, err = r.Undo(ctx, past.Query{Path: "/shop/a/public", Since: past.AtZxid(since)}, undo.Kinds{}, false)
 		if !errors.Is(err, zk.ErrNoAuth) {
@@ -149,7 +149,7 @@ func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) 
 	open := func(context.Context) (*past.Files, error) { return past.Locate(s.dir) }
 	files, err := open(ctx)
 	must(t, err)
-	r := new(recall.Archive).Reader(files, c, rights)
+	r := new(visible.Archive).Reader(files, c, rights)
 	r.Subtrees = listed
 	ways := map[string]bool{}
 	for _, path := range []string{s.top + "/a", s.top + "/never"} {
@@ -166,16 +166,16 @@ func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) 
 	ways["undo"] = len(sessions) > 0
 	for name, until := range map[string]past.Moment{"the list": {}, "an older page": then} {
 		q.Until = until
-		page, err := r.List(ctx, q, recall.Filter{}, recall.Limits{Changes: 10, Transactions: 10})
+		page, err := r.List(ctx, q, visible.Filter{}, visible.Limits{Changes: 10, Transactions: 10})
 		must(t, err)
 		ways[name] = len(page.Entries) > 0
 	}
 
-	scope := recall.NewScope(c, rights, nil, s.top+"/a", true).WithSubtrees(listed)
-	replayed, err := recall.NewReplayer(ctx, open).Read(ctx, scope, s.since, s.end)
+	scope := visible.NewScope(c, rights, nil, s.top+"/a", true).WithSubtrees(listed)
+	replayed, err := visible.NewReplayer(ctx, open).Read(ctx, scope, s.since, s.end)
 	must(t, err)
 	ways["a replay"] = len(zxidsOf(t, scope, replayed)) > 0
-	follower := recall.Follow(ctx, files, s.since)
+	follower := visible.Follow(ctx, files, s.since)
 	must(t, follower.Advance(s.since))
 	must(t, follower.Prepare())
 	must(t, follower.Advance(s.end))

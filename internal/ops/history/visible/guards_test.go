@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package recall_test
+package visible_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/test/testnet"
 	"paddock/proto"
@@ -109,8 +109,8 @@ func (c chronicle) shown(root string, from int) (list, stream []proto.Zxid) {
 	return list, stream
 }
 
-func zxidsOf(t *testing.T, scope *recall.Scope, b recall.Batch) (all []proto.Zxid) {
-	must(t, scope.Steps(t.Context(), b, func(steps []recall.Step) error {
+func zxidsOf(t *testing.T, scope *visible.Scope, b visible.Batch) (all []proto.Zxid) {
+	must(t, scope.Steps(t.Context(), b, func(steps []visible.Step) error {
 		for _, s := range steps {
 			all = append(all, s.Zxid)
 		}
@@ -136,7 +136,7 @@ func compareWithTrees(t *testing.T, seed uint64) {
 	files, err := open(ctx)
 	must(t, err)
 	start := create(t, ann, "/a", "")
-	follower := recall.Follow(ctx, files, start)
+	follower := visible.Follow(ctx, files, start)
 	must(t, follower.Advance(start))
 	must(t, follower.Prepare())
 	churn(t, ann, seed)
@@ -153,9 +153,9 @@ func compareWithTrees(t *testing.T, seed uint64) {
 				}
 			}
 			since := c.changes[from].Zxid
-			reader := new(recall.Archive).Reader(files, stranger, subtree.Rights{})
+			reader := new(visible.Archive).Reader(files, stranger, subtree.Rights{})
 			q := past.Query{Path: root, Since: past.AtZxid(since)}
-			page, err := reader.List(ctx, q, recall.Filter{}, recall.Limits{Changes: 1000, Transactions: 1000})
+			page, err := reader.List(ctx, q, visible.Filter{}, visible.Limits{Changes: 1000, Transactions: 1000})
 			must(t, err)
 			var listed []proto.Zxid
 			for _, e := range slices.Backward(page.Entries) {
@@ -163,8 +163,8 @@ func compareWithTrees(t *testing.T, seed uint64) {
 			}
 			check("the list", listed, wantList)
 
-			scope := recall.NewScope(stranger, subtree.Rights{}, nil, root, true)
-			replayed, err := recall.NewReplayer(ctx, open).Read(ctx, scope, since-1, end)
+			scope := visible.NewScope(stranger, subtree.Rights{}, nil, root, true)
+			replayed, err := visible.NewReplayer(ctx, open).Read(ctx, scope, since-1, end)
 			must(t, err)
 			check("the replay", zxidsOf(t, scope, replayed), wantStream)
 			remembered, _ := follower.Recent(scope, since-1)
@@ -174,14 +174,14 @@ func compareWithTrees(t *testing.T, seed uint64) {
 }
 
 func TestFollowerAnswersOnlyWithAllChanges(t *testing.T) {
-	recall.LimitRecent(t, 2000)
+	visible.LimitRecent(t, 2000)
 	testnet.Bubble(t, func(t *testing.T) {
 		server := zktest.Start(t, zktest.WithTempDir())
 		c := server.Connect()
 		start := create(t, c, "/a", "")
 		files, err := past.Locate(server.DataDir())
 		must(t, err)
-		f := recall.Follow(t.Context(), files, start)
+		f := visible.Follow(t.Context(), files, start)
 		must(t, f.Advance(start))
 		must(t, f.Prepare())
 		for range 20 { // three changes each, so that the memory can end inside a transaction
@@ -191,7 +191,7 @@ func TestFollowerAnswersOnlyWithAllChanges(t *testing.T) {
 		}
 		end := c.LastZxid()
 		must(t, f.Advance(end))
-		scope := recall.NewScope(c, subtree.Rights{}, nil, "/a", false)
+		scope := visible.NewScope(c, subtree.Rights{}, nil, "/a", false)
 		for since := start - 1; since <= end+1; since++ {
 			b, ok := f.Recent(scope, since)
 			mustKnow, mayKnow := since == end || since == end-1, since <= end && since > start

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package recall_test
+package visible_test
 
 import (
 	"errors"
@@ -16,7 +16,7 @@ import (
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/testnet"
@@ -52,17 +52,17 @@ func (s *agedSite) set(path string, n int) (zxids []proto.Zxid) {
 	return zxids
 }
 
-func (s *agedSite) reader() *recall.Reader {
+func (s *agedSite) reader() *visible.Reader {
 	s.read.Store(0)
 	files := &past.Files{DataDir: s.dir, Disk: vfs.Counted(s.Context(), vfs.OS, func(n int64) { s.read.Add(n) })}
-	return new(recall.Archive).Reader(files, s.stranger, subtree.Rights{})
+	return new(visible.Archive).Reader(files, s.stranger, subtree.Rights{})
 }
 
 // page returns the zxids of a page of ten changes, the oldest first.
 func (s *agedSite) page(path string, until past.Moment) (zxids []proto.Zxid, older proto.Zxid) {
 	r := s.reader()
-	limits := recall.Limits{Changes: 10, Transactions: 10}
-	page, err := r.List(s.Context(), past.Query{Path: path, Until: until}, recall.Filter{}, limits)
+	limits := visible.Limits{Changes: 10, Transactions: 10}
+	page, err := r.List(s.Context(), past.Query{Path: path, Until: until}, visible.Filter{}, limits)
 	must(s.T, err)
 	if len(page.Gaps) > 0 || len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], past.UnknownAuthors) {
 		s.Errorf("gaps %v, warnings %q", page.Gaps, r.Warnings)
@@ -182,11 +182,11 @@ func TestACLChangeAfterTheClockWentBack(t *testing.T) {
 			}, nil)
 			return err
 		}))
-		limits := recall.Limits{Changes: 10, Transactions: 10}
-		page, err := s.reader().List(t.Context(), past.Query{Path: "/a", Since: since}, recall.Filter{}, limits)
+		limits := visible.Limits{Changes: 10, Transactions: 10}
+		page, err := s.reader().List(t.Context(), past.Query{Path: "/a", Since: since}, visible.Filter{}, limits)
 		must(t, err)
 		for z, want := range map[proto.Zxid]bool{public: true, closed: false, private: false} {
-			if slices.ContainsFunc(page.Entries, func(e recall.Entry) bool { return e.Zxid == z }) != want {
+			if slices.ContainsFunc(page.Entries, func(e visible.Entry) bool { return e.Zxid == z }) != want {
 				t.Errorf("%s: want listed=%v", z, want)
 			}
 		}
@@ -194,7 +194,7 @@ func TestACLChangeAfterTheClockWentBack(t *testing.T) {
 }
 
 func TestListReadsPastChangesThatAreNowUnreadable(t *testing.T) {
-	recall.LimitCandidates(t, 10)
+	visible.LimitCandidates(t, 10)
 	testnet.Bubble(t, func(t *testing.T) {
 		s := newAgedSite(t)
 		for _, path := range []string{"/app", "/app/busy"} {

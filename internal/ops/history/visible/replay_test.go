@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package recall_test
+package visible_test
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/recall"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/test/testnet"
 	"paddock/proto"
@@ -37,8 +37,8 @@ func create(t *testing.T, c *zk.Client, path, value string) proto.Zxid {
 	return c.LastZxid()
 }
 
-func pathsOf(ctx context.Context, scope *recall.Scope, b recall.Batch) (paths []string, err error) {
-	err = scope.Steps(ctx, b, func(steps []recall.Step) error {
+func pathsOf(ctx context.Context, scope *visible.Scope, b visible.Batch) (paths []string, err error) {
+	err = scope.Steps(ctx, b, func(steps []visible.Step) error {
 		for _, s := range steps {
 			paths = append(paths, s.Path)
 		}
@@ -66,7 +66,7 @@ func TestCallersShareAPassButNoFailure(t *testing.T) {
 
 		var passes atomic.Int32
 		gate := make(chan struct{})
-		r := recall.NewReplayer(t.Context(), func(context.Context) (*past.Files, error) {
+		r := visible.NewReplayer(t.Context(), func(context.Context) (*past.Files, error) {
 			passes.Add(1)
 			<-gate
 			return past.Locate(server.DataDir())
@@ -74,7 +74,7 @@ func TestCallersShareAPassButNoFailure(t *testing.T) {
 		var all sync.WaitGroup
 		read := func(path string, since proto.Zxid, want string, wantErr error) {
 			all.Go(func() {
-				scope := recall.NewScope(c, subtree.Rights{}, nil, path, false)
+				scope := visible.NewScope(c, subtree.Rights{}, nil, path, false)
 				batch, err := r.Read(t.Context(), scope, since, until)
 				if !errors.Is(err, wantErr) {
 					t.Errorf("%s after %s: got %v, want %v", path, since, err, wantErr)
@@ -106,7 +106,7 @@ func TestCallersShareAPassButNoFailure(t *testing.T) {
 }
 
 func TestFullPassIsContinued(t *testing.T) {
-	recall.LimitPasses(t, 1500)
+	visible.LimitPasses(t, 1500)
 	testnet.Bubble(t, func(t *testing.T) {
 		server := zktest.Start(t, zktest.WithTempDir())
 		c := server.Connect()
@@ -114,8 +114,8 @@ func TestFullPassIsContinued(t *testing.T) {
 		for i := range 5 {
 			create(t, c, fmt.Sprint("/a/", i), strings.Repeat("x", 1000))
 		}
-		r := recall.NewReplayer(t.Context(), func(context.Context) (*past.Files, error) { return past.Locate(server.DataDir()) })
-		scope := recall.NewScope(c, subtree.Rights{}, nil, "/a", true)
+		r := visible.NewReplayer(t.Context(), func(context.Context) (*past.Files, error) { return past.Locate(server.DataDir()) })
+		scope := visible.NewScope(c, subtree.Rights{}, nil, "/a", true)
 		for _, want := range []string{"[/a/0 /a/1] true", "[/a/2 /a/3] true", "[/a/4] false"} {
 			batch, err := r.Read(t.Context(), scope, since, c.LastZxid())
 			must(t, err)
@@ -135,10 +135,10 @@ func TestSubscriptionThatNobodyReadsIsCut(t *testing.T) {
 		start := create(t, c, "/a", "")
 		files, err := past.Locate(server.DataDir())
 		must(t, err)
-		f := recall.Follow(t.Context(), files, start)
+		f := visible.Follow(t.Context(), files, start)
 		must(t, f.Advance(start))
 		must(t, f.Prepare())
-		scope := recall.NewScope(c, subtree.Rights{}, nil, "/a", true)
+		scope := visible.NewScope(c, subtree.Rights{}, nil, "/a", true)
 		paused, quick := f.Subscribe(scope), f.Subscribe(scope)
 		defer paused.Close()
 		defer quick.Close()
