@@ -189,5 +189,5 @@ func TestModes(t *testing.T) {
 		waitsIn := map[mode]string{inRounds: "readInRounds", plainLoop: "(*direct).Receive", overTLS: "readInRounds"}[m]
 		testutil.Eventually(t, "the connection waits in "+waitsIn, func() bool { return running(waitsIn) })
 	})
-	testutil.Eventually(t, "all goroutines end", func() bool { return !running("internal/request/conn.") && !running("internal/request/rounds.") })
+	testutil.Eventually(t, "all goroutines end", func() bool { return !running("internal/request/conn.") && !running("internal/request/eventloop.") })
 }

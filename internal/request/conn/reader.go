@@ -6,8 +6,8 @@ import (
 	"errors"
 	"io"
 
+	"paddock/internal/request/eventloop"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/request/rounds"
 )
 
 // serveInput passes the socket's next bytes to the pipeline. The caller must
@@ -88,10 +88,10 @@ func (c *conn) whyEnded(err error) string {
 }
 
 // handler joins a worker of the rounds to the pipeline. It implements
-// rounds.Handler and pipeline.Worker. Its batch is the gathered writes, so a
+// eventloop.Handler and pipeline.Worker. Its batch is the gathered writes, so a
 // client's next request cannot overtake them on another worker.
 type handler struct {
-	rounds.Worker
+	eventloop.Worker
 	reader *pipeline.Reader
 }
 

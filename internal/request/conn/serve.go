@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paddock/internal/request/eventloop"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/request/rounds"
 )
 
 // service is what the connections of a port share.
@@ -21,9 +21,9 @@ type service struct {
 	opt     Options
 	limited atomic.Pointer[Options] // opt with the values of SetLimits, for new connections
 	log     logger
-	stop    chan struct{}       // closed when the server closes
-	readers sync.Pool           // of *pipeline.Reader, for the plain loop
-	rounds  *rounds.Pool[*conn] // nil if they are switched off or not available
+	stop    chan struct{}          // closed when the server closes
+	readers sync.Pool              // of *pipeline.Reader, for the plain loop
+	rounds  *eventloop.Pool[*conn] // nil if they are switched off or not available
 }
 
 func newService(opt Options) *service {
@@ -36,7 +36,7 @@ func newService(opt Options) *service {
 	}
 	// A busy group adds workers, so the groups need not cover all processors.
 	var err error
-	s.rounds, err = rounds.New(max(1, runtime.GOMAXPROCS(0)/2), func(w rounds.Worker) rounds.Handler[*conn] {
+	s.rounds, err = eventloop.New(max(1, runtime.GOMAXPROCS(0)/2), func(w eventloop.Worker) eventloop.Handler[*conn] {
 		h := &handler{Worker: w}
 		h.reader = opt.Pipeline.NewReader(h)
 		return h
@@ -74,7 +74,7 @@ func (s *service) readRequests(c *conn, rest []byte) error {
 	for lend := true; ; {
 		if lend && !c.client.InputIsTight() {
 			err := s.readInRounds(c)
-			lend = errors.Is(err, rounds.ErrDeclined)
+			lend = errors.Is(err, eventloop.ErrDeclined)
 			if err != nil && !lend {
 				return err
 			}
@@ -111,7 +111,7 @@ func (s *service) readInRounds(c *conn) error {
 		return nil
 	}
 	err := s.rounds.Read(c.socketReader(), c, c.shut)
-	if errors.Is(err, rounds.ErrNotAdded) {
+	if errors.Is(err, eventloop.ErrNotAdded) {
 		s.log.limited(slog.LevelWarn,
 			"cannot poll a connection; falling back to a dedicated goroutine", "peer", c.client.Peer, "err", err)
 		return nil

@@ -2,7 +2,7 @@
 
 //go:build !linux
 
-package rounds
+package eventloop
 
 import (
 	"errors"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rounds reads many sockets with few goroutines. A worker takes all the
+// Package eventloop reads many sockets with few goroutines. A worker takes all the
 // sockets that have data, a round, and gives each a turn. That needs fewer
 // wake-ups and system calls than a goroutine for each socket, and a Handler can
 // batch the work of a round. It needs epoll.
@@ -14,7 +14,7 @@
 //     its owner, until the batch is finished.
 //   - If a Handler is slow or blocks, another worker serves the connections that
 //     are not in its batch. Worker.Yield only makes that happen sooner.
-package rounds
+package eventloop
 
 import (
 	"errors"
