@@ -33,7 +33,7 @@ type Report struct {
 	Voters  []int64            // of the sender's list
 	Weights quorum.Weighting   // likewise
 	Vote    proto.Notification // without the text of the list
-	Status  *Status            // nil from Apache ZooKeeper and earlier paddocks
+	Status  *Status            // nil from Apache ZooKeeper
 
 	Continues bool // the sender is known to continue this server's history
 	Apart     bool // an edited list has parted the two histories, so the report counts only for View.Rival

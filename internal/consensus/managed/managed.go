@@ -70,7 +70,7 @@ type kind uint8
 const (
 	isUnknown kind = iota
 	isManaged
-	isUnmanaged // Apache ZooKeeper, an earlier paddock, or a paddock with a static list
+	isUnmanaged // Apache ZooKeeper, or a paddock with a static list
 )
 
 // Members is the state of one managed server.

@@ -230,7 +230,7 @@ func neverDialled(t *testing.T, ln net.Listener) {
 	}
 }
 
-// Apache's server and earlier paddocks send no token.
+// Apache ZooKeeper sends no token.
 func TestCallWithoutATokenIsNotDialled(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		ln, at := rawListen(t)

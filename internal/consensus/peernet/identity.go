@@ -32,8 +32,8 @@ const (
 	questionMark = "\xf0who"
 )
 
-// question asks a server whether it is id. Apache's server and earlier paddocks read it as an opening
-// message of an unknown version, or as a whole packet of an unknown type. They close the connection.
+// question asks a server whether it is id. Apache ZooKeeper reads it as an opening
+// message of an unknown version, or as a whole packet of an unknown type. It closes the connection.
 func (id Identity) question() []byte {
 	const sidBytes, noIdentities = 8, 0xffffffff
 	b := binary.BigEndian.AppendUint64([]byte(questionMark), uint64(id.Token))
@@ -105,7 +105,7 @@ func answerIdentity(o *opening, self Identity) error {
 // A Caller is what a server says of itself on an election connection.
 type Caller struct {
 	Token Token
-	Host  string // the IP address of its end of the connection; "" from paddock 291621f
+	Host  string // the IP address of its end of the connection
 }
 
 // checked returns c without a Host that cannot be dialled. A name would make the dial depend on a lookup.
@@ -121,7 +121,7 @@ func (c Caller) checked() Caller {
 func localHost(c net.Conn) string { return hostOf(c.LocalAddr().String()) }
 
 // writeCaller ends a request for a connection, which carries no vote that could name the caller.
-// Apache's server and earlier paddocks close such a connection without reading to its end.
+// Apache ZooKeeper closes such a connection without reading to its end.
 func writeCaller(c net.Conn, self Caller) {
 	if self.Token == 0 {
 		return

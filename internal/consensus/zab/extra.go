@@ -10,8 +10,8 @@ import (
 )
 
 // Extra is what a paddock adds to an election message
-// (docs/protocol/election.md#paddocks-addition). Apache's server and earlier paddocks ignore
-// it and send none. A field that the sender does not know has its zero value.
+// (docs/protocol/election.md#paddocks-addition). Apache ZooKeeper ignores
+// it and sends none. A field that the sender does not know has its zero value.
 type Extra struct {
 	Liveness      *Liveness         `json:"liveness,omitempty"`
 	Card          *lineage.Card     `json:"card,omitempty"`      // of the sender

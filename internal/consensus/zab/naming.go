@@ -18,7 +18,7 @@ import (
 
 const (
 	// cardScheme names the identity in FOLLOWERINFO and OBSERVERINFO that holds the learner's card.
-	// Apache's server and earlier paddocks do not look at the identities of those packets.
+	// Apache ZooKeeper does not look at the identities of those packets.
 	cardScheme = "paddock-lineage"
 	// afterScheme names the identity in DIFF and TRUNC that holds the transaction after which the leader
 	// continues the learner's log.

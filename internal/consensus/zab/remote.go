@@ -12,7 +12,7 @@ import (
 // remote is all that a peer remembers about one other server, across elections and links.
 type remote struct {
 	voted      bool // an election message has come from it
-	plain      bool // its last election message had no Extra, so it is Apache's server or an early paddock
+	plain      bool // its last election message had no Extra, so it is Apache ZooKeeper
 	observer   bool // the server list in its last election message makes it an observer
 	keeper     keeperSupport
 	failedSync failedSync

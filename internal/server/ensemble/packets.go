@@ -97,7 +97,7 @@ func withMemory(touches []pipeline.Touch, f pipeline.MemoryReport) []pipeline.To
 	return slices.Insert(touches, 0, entry(f.Clients), entry(f.Danger))
 }
 
-// cutMemory is the reverse of withMemory. An observer master of an earlier version passes only one of the entries on.
+// cutMemory is the reverse of withMemory. An observer master of Apache ZooKeeper passes only one of the entries on.
 // That one stays among the touches, where it finds no session.
 func cutMemory(list []pipeline.Touch) (touches []pipeline.Touch, f pipeline.MemoryReport) {
 	if len(list) < 2 || list[0].Session != 0 || list[1].Session != 0 {

@@ -17,8 +17,7 @@ import (
 )
 
 // A run replaces the manifest of its chain. If the store forbids that, each run adds a numbered one, which is
-// complete too. Replacing stays the rule, since earlier versions know no other manifest, and would
-// restore old data without a word.
+// complete too. That is the exception, because it stores a growing object in every run.
 var numberedManifest = regexp.MustCompile(`^backup-(\d{6})\.json$`)
 
 func numberedName(number int) string { return fmt.Sprintf("backup-%06d.json", number) }
