@@ -28,6 +28,9 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 	type use struct{ command, value string }
 	first := map[string]use{}
 	eachFlag(func(cmd *cobra.Command, f *pflag.Flag) {
+		if cmd.Name() == "handover" && f.Name == "to" { // a server, where others take a directory
+			return
+		}
 		if cmd.Name() == "keep-members" && f.Name == "wait" { // released as a switch, unlike status --wait TIME
 			return
 		}

@@ -81,3 +81,18 @@ func TestHandOverBetweenProcesses(t *testing.T) {
 	e.Server(lead).Log.Await(t, "transferring leadership")
 	e.Leader()
 }
+
+func TestHandOverRejectsFlagsOfTheOtherInterface(t *testing.T) {
+	t.Parallel()
+	for args, want := range map[string]string{
+		"--to 1 127.0.0.1:1":  "--to takes no client addresses",
+		"--to 1 --timeout 1s": "--timeout does not apply",
+		"--admin 127.0.0.1:1": "--admin requires --to",
+	} {
+		cmd := paddock(append([]string{"handover"}, strings.Fields(args)...)...)
+		out, _ := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(out), want) {
+			t.Errorf("%s: %v: %s", args, cmd.ProcessState, out)
+		}
+	}
+}

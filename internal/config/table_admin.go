@@ -156,7 +156,8 @@ func adminTable() []section {
 			doc: "Allow the command `restore`."},
 		{key: "admin.control.enabled", protects: "false", kind: boolean,
 			bind: func(c *Config) any { return &c.Admin.Control },
-			doc:  "Allow the commands `end_session`, `close_connection`, `change_settings` and `keep_members`. Default: `admin.restore.enabled`. paddock only."},
+			doc: "Allow the commands `end_session`, `close_connection`, `change_settings`, `handover` " +
+				"and `keep_members`. Default: `admin.restore.enabled`. paddock only."},
 		{key: "admin.pprof.enabled", kind: boolean, def: "false", bind: func(c *Config) any { return &c.Admin.Pprof },
 			doc: "Serve Go's profiles at `/debug/pprof/` to callers allowed on the client port. paddock only."},
 		{key: "IPAuthenticationProvider.usexforwardedfor", kind: boolean, def: "false",

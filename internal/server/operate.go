@@ -103,6 +103,14 @@ func (s *Server) KeepMembers(ctx context.Context, k ensemble.Keep) (before, afte
 	return s.driver.KeepMembers(ctx, k)
 }
 
+// HandOverTo makes the member sid the next leader. Only the leader can do that.
+func (s *Server) HandOverTo(ctx context.Context, sid int64) (ensemble.Handed, error) {
+	if s.driver == nil {
+		return ensemble.Handed{}, fmt.Errorf("%w: this server is standalone", ensemble.ErrNotHanded)
+	}
+	return s.driver.HandOverTo(ctx, sid)
+}
+
 // Shed closes a random share of the clients' connections and returns how many. Their sessions stay.
 func (s *Server) Shed(percent int) int {
 	var all []*pipeline.Client

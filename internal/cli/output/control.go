@@ -31,6 +31,14 @@ func (c Control) line(value any, format string, args ...any) error {
 	return err
 }
 
+// Handed writes one line.
+func (c Control) Handed(h control.Handed) error {
+	if !h.Changed {
+		return c.line(h, "server %d (%s) is already the leader", h.Leader, h.Host)
+	}
+	return c.line(h, "server %d (%s) now leads epoch %d", h.Leader, h.Host, h.Epoch)
+}
+
 // Ended writes one line, and after a dry run one more for each znode.
 func (c Control) Ended(e control.Ended) error {
 	if e.DryRun {

@@ -11,6 +11,12 @@ import (
 
 const whyTransfer = "transferring leadership"
 
+// heirVote is whom a server proposes in the election after a leadership transfer.
+type heirVote struct {
+	leader int64         // the old leader's successor, or noCandidate on a follower that yields (handover_to.go)
+	ends   time.Duration // when the server proposes itself again
+}
+
 // handOver steps down in favour of the most advanced follower. This server votes for it, so
 // the others agree at once. Without such a follower this server stays the leader.
 func (l *leader) handOver(ev HandOver) {
@@ -65,6 +71,7 @@ func (l *leader) tryLeave() {
 	if !l.transferring || !l.serving() || l.p.lastCommitted < l.p.last {
 		return
 	}
+	l.releaseFailedHeir()
 	left := l.hasHeir()
 	var heir *learnerLink
 	for _, f := range l.learners {
@@ -77,8 +84,7 @@ func (l *leader) tryLeave() {
 	}
 	switch {
 	case heir != nil:
-		l.p.heir = heir.sid
-		l.p.heirEnds = l.p.now + l.p.opt.sync()
+		l.p.heir = &heirVote{leader: heir.sid, ends: l.p.now + l.p.opt.sync()}
 		l.p.logLine(false, "transferring leadership", "to", heir.sid)
 		l.p.look(whyTransfer)
 	case l.epochExhausted:
@@ -95,13 +101,13 @@ func (l *leader) tryLeave() {
 // tickHeir withdraws the vote for an heir that is not elected in time, and returns when to call it next.
 // If the heir had died, this server could otherwise never lead again, even with an oracle's consent.
 func (p *Peer) tickHeir() time.Duration {
-	if p.heir == 0 || !p.election.looking {
+	if p.heir == nil || !p.election.looking {
 		return never
 	}
-	if p.now < p.heirEnds {
-		return p.heirEnds
+	if p.now < p.heir.ends {
+		return p.heir.ends
 	}
-	p.heir = 0
+	p.heir = nil
 	p.election.begin(p.now, p.ownVote())
 	return never
 }

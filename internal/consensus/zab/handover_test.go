@@ -143,7 +143,7 @@ func TestHeirNeedsAQuorum(t *testing.T) {
 	b.propose(1)
 	b.step(HandOver{Ends: true})
 	b.step(LinkDown{Link: 1})
-	if out := b.p.Step(b.now, Received{Link: 3, Packets: []Packet{packet(proto.PacketAck, proto.NewZxid(1, 1))}}); !out.Kept || b.p.heir != 0 {
-		t.Errorf("kept %v, votes for %d", out.Kept, b.p.heir)
+	if out := b.p.Step(b.now, Received{Link: 3, Packets: []Packet{packet(proto.PacketAck, proto.NewZxid(1, 1))}}); !out.Kept || b.p.heir != nil {
+		t.Errorf("kept %v, votes for %v", out.Kept, b.p.heir)
 	}
 }

@@ -56,6 +56,7 @@ type learner struct {
 	batchEnd      proto.Zxid     // the last proposal in the current batch of packets; only a capacity hint
 	postponed     []Packet       // packets received while the driver loads or truncates the data
 	servesClients bool
+	yields        bool // the leader's last ping asked this server to be no candidate (handover_to.go)
 
 	// An observer behind an observer master confirms its leader by asking the voters: see ask.
 	reports   map[int64]report
@@ -143,6 +144,9 @@ func (ln *learner) dial() {
 }
 
 func (ln *learner) leave() {
+	if ln.yields {
+		ln.p.yield()
+	}
 	if ln.link != 0 {
 		ln.p.close(ln.link, "this server is no longer a follower")
 	}

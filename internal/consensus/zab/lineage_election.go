@@ -46,7 +46,7 @@ func (d *descentCheck) notified(ev Notified) {
 	rejectsCandidate := candidate != p.sid && e.isVoter(candidate) && d.check.Rejects(candidate)
 	switch {
 	case candidateLostData || rejectsCandidate:
-		p.heir = 0
+		p.heir = nil
 		e.begin(p.now, p.ownVote())
 	case wasRejected && ev.Note.State == proto.Leading && !d.check.Rejects(ev.From):
 		e.broadcast(p.now) // the votes of its followers were dropped while its response was pending

@@ -99,8 +99,8 @@ func (l *loop) handle(event zab.Event) {
 			return
 		}
 		event = notified
-	case zab.Barrier, zab.HandOver:
-		l.propose() // both must come after every earlier proposal
+	case zab.Barrier, zab.HandOver, zab.HandOverTo:
+		l.propose() // they must come after every earlier proposal
 	case zab.Received:
 		defer l.budget.add(-packetBytes(ev.Packets)) // by then disk and applier have charged what they keep
 		if up := l.role.upstream; up != nil && up.link == ev.Link {
@@ -239,6 +239,9 @@ func (l *loop) execute(o *zab.Out) error {
 	l.role.replies(o)
 	if o.Kept {
 		l.view.keptLead()
+	}
+	if o.NotHanded != nil {
+		l.view.refusedHeir(o.NotHanded)
 	}
 	l.wake = o.Wake
 	for _, line := range o.Log {

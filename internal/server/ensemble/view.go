@@ -19,7 +19,8 @@ import (
 
 // view is the part of the driver's state that any goroutine may read.
 type view struct {
-	kept atomic.Uint64 // calls of keptLead
+	kept      atomic.Uint64         // calls of keptLead
+	notHanded atomic.Pointer[error] // see refusedHeir
 
 	mu              sync.Mutex
 	status          zab.Status
@@ -78,6 +79,14 @@ func (v *view) keptLead() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.kept.Add(1)
+	v.notify()
+}
+
+// refusedHeir records why a transfer to a chosen member did not take place.
+func (v *view) refusedHeir(reason error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.notHanded.Store(&reason)
 	v.notify()
 }
 

@@ -99,6 +99,8 @@ func (r *run) traceEvent(s *server, ev zab.Event) {
 		r.trace("loading", s.id)
 	case zab.HandOver:
 		r.trace("hand over", s.id)
+	case zab.HandOverTo:
+		r.trace("hand over to", s.id, ev.Sid)
 	default:
 		panic(fmt.Sprintf("no trace of %T", ev))
 	}

@@ -178,6 +178,29 @@ func (s *Server) keepMembers(x exchange, args arguments) (admin.Object, error) {
 	return admin.Object{{Key: "voters", Value: after.Voters()}, {Key: "observers", Value: after.Observers()}, {Key: "removed", Value: removed}}, nil
 }
 
+func (s *Server) handOver(x exchange, args arguments) (admin.Object, error) {
+	text, err := args.only("to")
+	if err != nil {
+		return nil, err
+	}
+	sid, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return nil, refusal{http.StatusBadRequest, fmt.Sprintf("%.60q is not a server ID", text)}
+	}
+	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
+	defer cancel()
+	handed, err := s.zk.HandOverTo(ctx, sid)
+	if statusOf(err) == http.StatusConflict {
+		return nil, err
+	}
+	changed := err != nil || sid != s.zk.Health().Sid
+	if changed {
+		s.logChange(x, "an operator has requested a leadership transfer", "to", sid)
+	}
+	return admin.Object{{Key: "leader", Value: handed.Leader}, {Key: "host", Value: handed.Host},
+		{Key: "epoch", Value: handed.Epoch}, {Key: "changed", Value: changed}}, err
+}
+
 // changeSettings answers with the named settings, and with those that depend on them and have changed.
 func (s *Server) changeSettings(x exchange, args arguments) (admin.Object, error) {
 	const name = "change_settings"

@@ -264,7 +264,7 @@ func TestWrongCommandsChangeNothing(t *testing.T) {
 
 		for _, key := range []string{"admin.control.enabled", "admin.restore.enabled"} {
 			off := start(t, keys{key: "false"})
-			for _, name := range []string{"end_session", "close_connection", "change_settings", "keep_members"} {
+			for _, name := range []string{"end_session", "close_connection", "change_settings", "keep_members", "handover"} {
 				q := guarded[name].request
 				q.auth = root
 				off.want(q, 503, "admin.control.enabled")

@@ -88,7 +88,8 @@ func compareResponse(t *testing.T, got, want string) {
 		}
 		return
 	}
-	for _, added := range strings.Fields("shed_connections change_settings close_connection end_session followers keep_members owner usage provenance settings") {
+	for _, added := range strings.Fields("shed_connections change_settings close_connection end_session followers " +
+		"handover keep_members owner usage provenance settings") {
 		body = strings.Replace(body, fmt.Sprintf("<a href=\"/commands/%s\">%[1]s</a>\n<br/>\n", added), "", 1)
 	}
 	if body != wantBody {

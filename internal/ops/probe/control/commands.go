@@ -94,6 +94,23 @@ func (a Admin) CloseConnection(ctx context.Context, which string) (c Closed, err
 	return c, err
 }
 
+// Handed is the result of a leadership transfer.
+type Handed struct {
+	Server  string `json:"server"` // the admin server of the previous leader
+	Leader  int64  `json:"leader"`
+	Host    string `json:"host"` // of the leader
+	Epoch   int64  `json:"epoch"`
+	Changed bool   `json:"changed"` // false if the member was already the leader
+}
+
+// HandOver asks the servers in turn until one leads, and has it transfer leadership to the member with this ID.
+func (a Admin) HandOver(ctx context.Context, to int64) (h Handed, err error) {
+	h.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+		return a.post(ctx, u, "handover", map[string]int64{"to": to}, &h)
+	})
+	return h, err
+}
+
 // Leader is the answer to followers.
 type Leader struct {
 	Server    string     `json:"server"`
