@@ -167,14 +167,14 @@ func TestFormsOfASource(t *testing.T) {
 	must(t, os.WriteFile(sources[1], []byte("tickTime=often\n"), 0o600))
 	runTool(t, "log verify", "", sources[1]).want("status", "", "valid zoo.cfg")
 	must(t, os.WriteFile(dir+"broken", []byte("what is left of a log\n"), 0o600))
-	runTool(t, "log verify", "", dir+"broken").want("status", "damaged", "damaged")
+	runTool(t, "log verify", "", dir+"broken").want("status", "damaged", "corrupt")
 }
 
 func TestPrintUpToDamage(t *testing.T) {
 	log, snapshot := copyOf(t, allTypes)+"log.1", copyOf(t, recorded+"snapshot-plain/data")+"snapshot.36"
 	runTool(t, "snapshot print", "", log).want("path", "", "is a transaction log")
 	editFile(t, log, wrongData)
-	runTool(t, "log print", "zxid=0x14..", log).want("zxid", "0x14 0x15", "damaged at offset")
+	runTool(t, "log print", "zxid=0x14..", log).want("zxid", "0x14 0x15", "corrupt at offset")
 	editFile(t, snapshot, halve)
 	runTool(t, "snapshot print", "path=/p1/q1", snapshot).want("path", "/p1/q1", "ends early")
 }

@@ -45,7 +45,7 @@ func TestWrongContentIsFoundAfterRepair(t *testing.T) {
 	runTool(t, "log chop", "at=0x15", dir+"log.1").want("transactions", "21", "")
 	runTool(t, "snapshot chop", "at=0x15", dir).want("zxid", "0x15", "")
 	must(t, os.Rename(runTool(t, "log repair", "checksums", dir+"log.1").want("zxid", "0x16", "").output, dir+"log.1"))
-	runTool(t, "snapshot verify", "", dir).want("status", "ok damaged", "damaged")
+	runTool(t, "snapshot verify", "", dir).want("status", "ok damaged", "corrupt")
 	runTool(t, "snapshot repair", "", dir).want("zxid", "", "digest")
 	runTool(t, "log compare", "", dir, allTypes).want("zxid", "0x16 0x16", "differ")
 	runTool(t, "snapshot compare", "", dir, allTypes).want("path", "/p1 /p1", "differ")

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrDamaged means that a check has done its work, and has printed damage.
-var ErrDamaged = errors.New("the files are damaged")
+var ErrDamaged = errors.New("the files are corrupt")
 
 // AdviseOnKind replaces the advice to repair or wipe if a file has the wrong magic number.
 // Most often the file is intact, and the command is the wrong one.

@@ -24,7 +24,7 @@ func (e *CorruptError) IsLog() bool { return e.Magic == logMagic }
 func (e *CorruptError) IsSnapshot() bool { return e.Magic == snapMagic }
 
 func (e *CorruptError) Error() string {
-	s := fmt.Sprintf("%s: damaged at offset %d: %s", e.File, e.Offset, e.What)
+	s := fmt.Sprintf("%s: corrupt at offset %d: %s", e.File, e.Offset, e.What)
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}

@@ -40,7 +40,7 @@ func (r *recovery) truncateTorn() error {
 	text := "truncated the torn tail of the log: the server died during this write and never acknowledged it"
 	attrs := []any{"file", t.path, "offset", t.end.Offset, "bytes", t.end.TornBytes, "what", t.end.Torn, "last", r.out.LastZxid}
 	if t.end.MayHideEntries() {
-		text = "truncated the log at a damaged block: unless the power failed during this write, the discarded transactions may have been acknowledged. "
+		text = "truncated the log at a corrupt block: unless the power failed during this write, the discarded transactions may have been acknowledged. "
 		path, err := s.keepDamagedLog(t.path, t.end.Size, r.out.LastZxid)
 		if err != nil {
 			text += "Failed to save a copy of the log"

@@ -207,9 +207,9 @@ func TestZeroedLog(t *testing.T) {
 	}{
 		{"newest", [][]any{{"create", "log.37", zeros}}, ""},
 		{"a header's worth", [][]any{{"create", "log.37", zeros[:2*logHeaderSize]}}, ""},
-		{"with bytes behind", [][]any{{"create", "log.37", zeros + "01"}}, "log.37: damaged at offset 0: the header is zeros, and other bytes follow"},
+		{"with bytes behind", [][]any{{"create", "log.37", zeros + "01"}}, "log.37: corrupt at offset 0: the header is zeros, and other bytes follow"},
 		{"with later logs", [][]any{{"create", "log.37", zeros}, {"create", "log.38", "5a4b4c47000000020000000000000000"}}, "the header of the log is missing, and there are later logs"},
-		{"the header alone is gone", [][]any{{"write", "log.1", float64(0), zeros[:2*logHeaderSize]}}, "log.1: damaged at offset 0: the header is zeros, and other bytes follow"},
+		{"the header alone is gone", [][]any{{"write", "log.1", float64(0), zeros[:2*logHeaderSize]}}, "log.1: corrupt at offset 0: the header is zeros, and other bytes follow"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			m := memDirOf(t, "testdata/alltypes-standalone/data")
@@ -414,7 +414,7 @@ func TestRefusedOrRecovered(t *testing.T) {
 		{"torn, and then a log with only a header", []proto.Zxid{0}, logs{"log.1": {1, 3}}, `[["truncate","log.1",300],["create","log.3","5a4b4c47000000020000000000000000"]]`, 2, "", 0},
 		{"torn, and Apache went on in the next file", []proto.Zxid{0}, logs{"log.1": {1, 3}, "log.3": {3, 2}}, `[["truncate","log.1",300]]`, 4, "", 0},
 		{"two empty logs at the end", []proto.Zxid{0}, logs{"log.1": {1, 3}}, `[["create","log.4",""],["create","log.5",""]]`, 3, "", 0},
-		{"half a header of something else", []proto.Zxid{0}, logs{"log.1": {1, 3}}, `[["create","log.4","ffff"]]`, 0, "damaged at offset 0", 0},
+		{"half a header of something else", []proto.Zxid{0}, logs{"log.1": {1, 3}}, `[["create","log.4","ffff"]]`, 0, "corrupt at offset 0", 0},
 		{"logs without a snapshot", nil, logs{"log.1": {1, 3}}, `[]`, 0, "no readable snapshot, but", 0},
 		{"an unreadable log without a snapshot", nil, nil, `[["create","log.1","ff"]]`, 0, "no readable snapshot, but", 0},
 		{"a header without a snapshot", nil, nil, `[["create","log.1","5a4b4c47000000020000000000000000"]]`, 0, "", 0},

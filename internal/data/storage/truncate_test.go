@@ -254,7 +254,7 @@ func TestTruncateUnreadableSnapshots(t *testing.T) {
 		{[][]any{{"truncate", "snapshot.3", 50.0}}, 3, "log.1 snapshot.0 snapshot.3", ""},
 		{[][]any{{"write", "snapshot.3", 40.0, "ff"}, {"delete", "snapshot.0"}}, 4, "", ErrTooFarBack.Error()},
 		{[][]any{{"write", "snapshot.3", 40.0, "ff"}, {"delete", "log.1"}}, 3, "", "can't be read"},
-		{[][]any{{"write", "log.1", 200.0, "ff"}}, 2, "", "damaged"},
+		{[][]any{{"write", "log.1", 200.0, "ff"}}, 2, "", "corrupt"},
 		{[][]any{{"write", "log.6", 200.0, "ff"}}, 4, "log.1 snapshot.0 snapshot.3", ""},
 	} {
 		m := p.build(t)

@@ -34,6 +34,7 @@ type Metric struct {
 
 	alert    string
 	mntrName string // if it differs from Name
+	mntrInMs bool   // mntr shows its seconds as whole milliseconds
 	absent   bool   // it does not apply to the server now
 	fraction bool   // its value is not an integer
 }
@@ -55,10 +56,20 @@ func gauge[T integer](name string, v T, help string) Metric {
 
 func counter(name string, v int64, help string) Metric { return gauge(name, v, help).as(Counter) }
 
-// totalCounter returns a counter that is new in Apache 3.10, which appends _total only for Prometheus.
+// totalCounter returns a counter whose name ends in _total only for Prometheus, as those that are new in Apache 3.10 do.
 func totalCounter(name string, v int64, help string) Metric {
-	m := counter(name+"_total", v, help)
-	m.mntrName = name
+	return counter(name, v, help).withTotal()
+}
+
+// withTotal appends _total to the name, except in mntr.
+func (m Metric) withTotal() Metric {
+	m.Name, m.mntrName = m.Name+"_total", m.Name
+	return m
+}
+
+// inMilliseconds makes mntr show a number of seconds in milliseconds, under the given name.
+func (m Metric) inMilliseconds(mntrName string) Metric {
+	m.mntrName, m.mntrInMs = mntrName, true
 	return m
 }
 

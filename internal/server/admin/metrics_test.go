@@ -27,9 +27,6 @@ func TestMetricsPageIsUpToDate(t *testing.T) {
 	for _, s := range append(slices.Clone(metricTable), metricSection{"Runtime", (*Admin).RuntimeMetrics}) {
 		want += "\n## " + s.title + "\n\n| metric | type | meaning | alert when |\n|---|---|---|---|\n"
 		for _, m := range s.rows(a) {
-			if former := formerNames[m.Name]; former != "" {
-				m.Help += "; also as `" + former + "`"
-			}
 			if m.mntrName != "" {
 				m.Help += "; in `mntr`, `" + m.mntrName + "`"
 			}
@@ -64,7 +61,7 @@ func wantLines(t *testing.T, a *Admin, lines ...string) {
 	}
 }
 
-func TestFormerNamesStay(t *testing.T) {
+func TestCountersHaveOneNameInEachFormat(t *testing.T) {
 	a := idle(t, nil)
 	a.src.Pipeline.Counts().Commits.Add(3)
 	a.src.Pipeline.Counts().ExpiryPausedMs.Add(1001)
@@ -79,9 +76,9 @@ func TestFormerNamesStay(t *testing.T) {
 	if exported["paddock_transactions_total"] != 3 || exported["paddock_expiry_paused_seconds_total"] != 1.001 {
 		t.Errorf("Prometheus gets %v", exported)
 	}
-	for name, former := range formerNames {
-		if _, ok := exported[former]; !ok || strings.Contains(mntr, name) {
-			t.Errorf("%s is gone, or mntr has %s", former, name)
+	for _, m := range a.Metrics() {
+		if _, twice := exported[m.mntrName]; m.mntrName != "" && (twice || strings.Contains(mntr, m.Name)) {
+			t.Errorf("Prometheus gets %s, or mntr has %s", m.mntrName, m.Name)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (a *Admin) allMetrics() (rows []Metric) {
 	for _, s := range metricTable {
 		rows = append(rows, s.rows(a)...)
 	}
-	return withFormerNames(rows)
+	return rows
 }
 
 // Metrics returns the metrics that apply to the server now. It works without a leader too.
@@ -116,10 +116,8 @@ func (m metrics) appendText(b []byte) []byte {
 
 // monitor returns the answer to mntr.
 func (a *Admin) monitor() answer {
-	// A script that selects lines by the beginning of a former name must not get a second one.
-	rows := slices.DeleteFunc(a.Metrics(), func(m Metric) bool { return formerNames[m.Name] != "" })
 	first := metrics{{"version", a.version}, {"server_state", a.serverState()}}
-	return slices.Concat(first, a.peerState(), a.lines(rows))
+	return slices.Concat(first, a.peerState(), a.lines(a.Metrics()))
 }
 
 func (a *Admin) lines(rows []Metric) (out metrics) {
@@ -136,10 +134,12 @@ func (a *Admin) lines(rows []Metric) (out metrics) {
 
 func (m *Metric) keyOf(s *Sample) string {
 	if m.Label == "" {
-		return cmp.Or(m.mntrName, m.Name)
+		return m.nameInMntr()
 	}
-	return s.Key + "_" + m.Name
+	return s.Key + "_" + m.nameInMntr()
 }
+
+func (m *Metric) nameInMntr() string { return cmp.Or(m.mntrName, m.Name) }
 
 // plainLines names a sample as Apache's default provider does.
 func (m *Metric) plainLines(s *Sample) metrics {
@@ -147,6 +147,8 @@ func (m *Metric) plainLines(s *Sample) metrics {
 	switch {
 	case m.Kind == Histogram:
 		return nil
+	case m.mntrInMs:
+		return metrics{{key, whole(math.Round(s.Value * 1000))}}
 	case m.fraction:
 		return metrics{{key, s.Value}}
 	case m.Kind != Summary:
@@ -187,7 +189,7 @@ func (m *Metric) labelledLines(s *Sample) (out metrics) {
 		}
 		return append(out, pair{m.Name + "_count" + labels, float64(s.Count)}, pair{m.Name + "_sum" + labels, s.Sum / m.Unit})
 	case m.Kind != Histogram && m.Label != "":
-		return metrics{{m.Name + labels, s.Value}}
+		return metrics{{m.nameInMntr() + labels, s.Value}}
 	}
 	return nil
 }

@@ -151,7 +151,7 @@ func TestOddArchives(t *testing.T) {
 	refuses(oneEntry("log.1", tar.TypeSymlink), "not a file of a backup")
 	refuses(bytes.Repeat(oneEntry("log.1", tar.TypeReg), 2), "two archives have log.1")
 	refuses(bytes.Repeat([]byte("BZh9"), 200), "neither a tar archive nor a snapshot")
-	refuses([]byte("ZKSN\x00\x00"), "the snapshot: damaged")
+	refuses([]byte("ZKSN\x00\x00"), "the snapshot: corrupt")
 }
 
 func FuzzReceive(f *testing.F) {

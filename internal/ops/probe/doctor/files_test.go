@@ -79,8 +79,8 @@ func TestDamagedFiles(t *testing.T) {
 		want    string
 	}{
 		{"torn", changes{"log.5e": read(t, from+"log.5e")[:end.Offset-5]}, "warning logs .*log.5e is torn at offset"},
-		{"damaged", changes{"log.53": flipped("log.53")}, "error logs .*log.53: damaged at offset 16"},
-		{"old log damaged", changes{"log.f": flipped("log.f")}, "warning logs .*log.f: damaged at offset 16"},
+		{"damaged", changes{"log.53": flipped("log.53")}, "error logs .*log.53: corrupt at offset 16"},
+		{"old log damaged", changes{"log.f": flipped("log.f")}, "warning logs .*log.f: corrupt at offset 16"},
 		{"missing", changes{"log.53": gone, "snapshot.5c": gone}, "error logs .* those between are missing"},
 		{"old log missing", changes{"log.21": gone}, "warning logs .* a log is missing before .*log.31"},
 		{"snapshot damaged", changes{"snapshot.5c": flipped("snapshot.5c")}, "warning logs .*snapshot.5c cannot be read"},

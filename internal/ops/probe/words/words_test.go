@@ -136,7 +136,7 @@ func TestStatus(t *testing.T) {
 }
 
 func TestHandOver(t *testing.T) {
-	const handed = "handed over: server 3 (zk3) leads epoch 12, no write was decided for 9.1ms"
+	const handed = "handed over: server 3 (zk3) leads epoch 12, writes were paused for 9.1ms"
 	for _, tt := range []struct {
 		name    string
 		answers answers // a server that lacks one for hand must not get the word
