@@ -105,12 +105,11 @@ func (a Admin) Advice(err error) string {
 
 // Locate returns the admin server of the server with that client address, which must be on this host.
 func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.URL, error) {
-	text, err := c.Ask(ctx, addr, "lnge")
+	server, err := c.Lineage(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	said := words.Pairs(text, "\n", ": ")
-	u, err := url.Parse(said["Admin"])
+	u, err := url.Parse(server.AdminURL)
 	if err != nil || !IsOwnAddress(u.Hostname()) {
 		return nil, fmt.Errorf("%s has no admin server on this host", addr)
 	}
@@ -118,7 +117,7 @@ func (a Admin) Locate(ctx context.Context, c words.Client, addr string) (*url.UR
 	if err != nil {
 		return nil, err
 	}
-	if place.Started != said["Started"] { // addr leads through a tunnel, and another server runs here
+	if place.Started != server.Started { // addr leads through a tunnel, and another server runs here
 		return nil, fmt.Errorf("%s is not the admin server of %s", u.Host, addr)
 	}
 	return u, nil

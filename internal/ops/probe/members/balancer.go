@@ -143,8 +143,8 @@ func identify(ctx context.Context, c words.Client, addr string) (responder, erro
 
 // askLineageID asks a paddock server for its ID. That needs neither a leader nor a whitelist entry.
 func askLineageID(ctx context.Context, c words.Client, addr string) (string, error) {
-	text, err := c.Ask(ctx, addr, "lnge")
-	return words.Pairs(text, "\n", ": ")["Server"], err
+	l, err := c.Lineage(ctx, addr)
+	return l.Server, err
 }
 
 // again asks at addr with the one word that suits a server like r.

@@ -24,11 +24,11 @@ func (c Client) identify(ctx context.Context, s *Status) {
 	if srvr.Version != "" && !srvr.Paddock {
 		s.Product = "zookeeper"
 		s.Version, _, _ = strings.Cut(srvr.Version, "-") // a commit hash follows
-		text, _ := c.Ask(ctx, s.Addr, "conf")
-		id = Pairs(text, "\n", "=")["serverId"]
+		conf, _ := c.Conf(ctx, s.Addr)
+		id = conf.ServerID
 	} else {
-		text, _ := c.Ask(ctx, s.Addr, "lnge") // unlike srvr, it works without a leader
-		id = Pairs(text, "\n", ": ")["Server"]
+		l, _ := c.Lineage(ctx, s.Addr) // unlike srvr, it works without a leader
+		id = l.Server
 		if srvr.Paddock || id != "" {
 			s.Product = "paddock"
 		}

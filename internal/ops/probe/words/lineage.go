@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package words
+
+import (
+	"context"
+	"strings"
+
+	"paddock/internal/consensus/diag"
+)
+
+// Lineage is the response to lnge. Every whitelist allows that word, and it works without a leader.
+// Apache ZooKeeper does not know it.
+type Lineage struct {
+	Server  string // the server's ID
+	Mode    string
+	Started string // tells two processes with one ID apart
+
+	ID           string // of the data's lineage
+	Predecessors []string
+	Successor    bool // its history has left another
+
+	SecondEnsemble string // an alarm about split brain, with the remedy
+	Warning        string // failures that do not affect readiness
+	AdminURL       string // only for clients on the server's host
+
+	Reason         diag.ReasonKind // "" if the server is ready
+	QuorumTLSFails bool
+}
+
+// Lineage sends lnge. After an error, the result is zero.
+func (c Client) Lineage(ctx context.Context, addr string) (Lineage, error) {
+	text, err := c.Ask(ctx, addr, "lnge")
+	if err != nil {
+		return Lineage{}, err
+	}
+	f := Pairs(text, "\n", ": ")
+	return Lineage{
+		Server:         f["Server"],
+		Mode:           f["Mode"],
+		Started:        f["Started"],
+		ID:             f["Lineage"],
+		Predecessors:   strings.Fields(f["Predecessors"]),
+		Successor:      f["Successor"] == "true",
+		SecondEnsemble: f["Second ensemble"],
+		Warning:        f["Warning"],
+		AdminURL:       f["Admin"],
+		Reason:         diag.ReasonKind(f["Reason"]),
+		QuorumTLSFails: f["Quorum TLS fails"] == "true",
+	}, nil
+}
