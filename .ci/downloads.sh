@@ -6,6 +6,7 @@
 
 readonly staticcheck=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 readonly actionlint=github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+readonly apidiff=golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 
 # retry COMMAND... tries a download four times, within about a minute.
 retry() {
@@ -31,7 +32,7 @@ install_packages() {
 	if wants bench; then
 		PATH=$PATH:/usr/sbin hash ip nft strace 2>/dev/null || missing+=(iproute2 nftables strace)
 	fi
-	if wants upgrade older; then
+	if wants upgrade; then
 		command -v ip >/dev/null || missing+=(iproute2)
 	fi
 	if wants handover; then
@@ -98,17 +99,13 @@ fetch_for_tidy() {
 }
 
 fetch_modules() {
-	local release
 	if wants format vet staticcheck handover bench packages rehearsal vm node interop; then
 		in_modules retry go mod download
 	else
 		retry go mod download
 	fi
 	if wants format; then in_modules fetch_for_tidy; fi
-	if wants upgrade; then retry interop/earlier --fetch; fi
-	if wants older; then
-		for release in "${older_releases[@]}"; do retry interop/earlier --fetch "$release"; done
-	fi
+	if wants upgrade compat; then retry interop/earlier --fetch; fi
 }
 
 fetch_linters() {
@@ -124,6 +121,7 @@ fetch() {
 	start fetch_modules
 	if wants race-build race builds race-rest procs kerberos; then start retry with_race_toolchain go version; fi
 	if wants staticcheck; then GOBIN=$work start retry in_bulk go install "$staticcheck"; fi
+	if wants compat; then GOBIN=$work start retry in_bulk go install "$apidiff"; fi
 	if wants lint; then start fetch_linters; fi
 	if wants lint; then GOBIN=$work start retry in_bulk go install "$actionlint"; fi
 	if wants scripts browser site; then start retry internal/test/browser/run fetch; fi

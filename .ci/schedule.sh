@@ -8,13 +8,13 @@
 # Two go commands that need the same package at the same time both compile it. So compile comes first, and
 # only the early stages run beside it, which need none of its results.
 #
-# The waiting stages leave processors idle, or depend on their speed. The upgrades wait even more and have a
-# network of their own, so they run beside them. So do the early and the computing stages, at the lowest
+# The waiting stages leave processors idle, or depend on their speed. The upgrade waits even more and has a
+# network of its own, so it runs beside them. So do the early and the computing stages, at the lowest
 # priority; they must not depend on their speed. The solitary stages follow: they need every processor, have
 # bounds on time, or check as much as they can in a given time.
 readonly early=(format lint scripts race-build)
 readonly waiting=(test compat handover crash race full bench packages rehearsal chart alerts s3 procs remedies runbook kerberos terminal windows)
-readonly upgrades=(upgrade older)
+readonly upgrades=(upgrade)
 readonly computing=(vet staticcheck sim systems builds mutants search recipes)
 readonly solitary=(race-rest fuzz check timed gaps neighbour million vm node browser site interop applications)
 readonly stages=(compile "${early[@]}" "${waiting[@]}" "${upgrades[@]}" "${computing[@]}" "${solitary[@]}" skips)

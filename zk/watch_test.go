@@ -214,3 +214,34 @@ func TestChrootEvents(t *testing.T) {
 		}
 	})
 }
+
+func TestCancelWatch(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
+		f := newFake(t)
+		c, fc := f.open("one/app")
+		defer c.Detach()
+		watch := func() (events <-chan Event) {
+			got := later(func() (err error) {
+				_, _, events, err = c.GetWatch(t.Context(), "/x")
+				return err
+			})
+			fc.reply(fc.request(proto.OpGetData, nil), 1, 0, &proto.DataStat{})
+			wantErr(t, "watch", <-got, nil)
+			return events
+		}
+		cancelled, kept := watch(), watch()
+		c.CancelWatch("/x", cancelled)
+		c.CancelWatch("/other", kept)
+		c.CancelWatch("invalid", kept)
+		fc.event(EventDataChanged, "/app/x", 2)
+		wantNext(t, kept, EventDataChanged)
+		select {
+		case event, open := <-cancelled:
+			t.Errorf("the cancelled watch received %v; its channel is open: %v", event, open)
+		default:
+		}
+
+		c.CancelWatch("/x", watch())
+		wantErr(t, "after the last watch", c.ForgetWatches("/x", WatchAny), ErrNoWatcher)
+	})
+}

@@ -107,7 +107,7 @@ func TestLaterSteps(t *testing.T) {
 // Go evaluates every argument, so cmp.Or(f.Sync(), rename()) renames a file that is not durable.
 func TestOrRunsNoSteps(t *testing.T) {
 	for _, s := range sources(t) {
-		if strings.HasPrefix(s.pkg, "compat/api") || !strings.Contains(s.text, "cmp.Or") { // compat/api must not change
+		if !strings.Contains(s.text, "cmp.Or") {
 			continue
 		}
 		for _, call := range laterSteps(s.ast) {

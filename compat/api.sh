@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Fails if the public Go packages are incompatible with the previous release's: `compat/api.sh [APIDIFF]`.
+# APIDIFF is the path of golang.org/x/exp/cmd/apidiff. `.ci/run compat` installs it.
+set -euo pipefail
+cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
+export CGO_ENABLED=0
+apidiff=${1:-apidiff}
+old=$(mktemp -d "${TMPDIR:-/tmp}/api.XXXXXX")
+trap 'rm -rf "$old"' EXIT
+commit=$(interop/earlier --commit)
+git archive "$commit" | tar -x -C "$old"
+
+# changes DIRECTORY prints a package's incompatible changes.
+changes() {
+	(cd "$old" && "$apidiff" -w "$old/export" "./$1")
+	"$apidiff" -incompatible "$old/export" "./$1" | sed "s|^- |$1.|"
+}
+
+directories=$(cd "$old" && find auth zk zktest -name '*.go' ! -name '*_test.go' | sed 's|/[^/]*$||' | sort -u |
+	grep -vE '/(internal|testdata)(/|$)')
+for directory in $directories; do
+	changes "$directory"
+done >"$old/changes"
+
+# apidiff does not follow an alias into another package, so check the types of proto that have a public alias.
+aliased=$(cd "$old" && grep -rhoP --include='*.go' '^(type |\t)[A-Z]\w* += proto\.\K\w+' auth zk zktest | paste -sd '|')
+changes proto >"$old/proto-changes"
+grep -E "^proto\.(\(\*)?($aliased)\b" "$old/proto-changes" >>"$old/changes" || true
+
+if grep -vE -f <(grep '^[^#]' compat/api-accepted.txt) "$old/changes"; then
+	echo "compat: these changes break programs; see compat/README.md#the-go-api" >&2
+	exit 1
+fi
+echo "compat: the API of $(wc -w <<<"$directories") packages is compatible"
