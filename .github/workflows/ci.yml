@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the previous release is built from the history
           persist-credentials: false
       - name: Let git read the checkout of the runner's user
         run: git config --global --add safe.directory '*'

@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the previous release is built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
       - run: .ci/run

@@ -11,28 +11,25 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
-// TestUpgradeWithPreferIPv4 upgrades an ensemble whose hostnames resolve to IPv6 first. Up to 0.6.0, servers ignore
-// the flag and connect over IPv6. Peers and tools must fall back to IPv4 as each server closes its IPv6 ports.
-func TestUpgradeWithPreferIPv4(t *testing.T) {
-	if os.Getenv("EARLIER") == "" {
-		t.Skip("this is run by interop/upgrade")
+// TestPreferIPv4 runs an ensemble whose hostnames resolve to IPv6 first. The flag closes the IPv6 ports,
+// so peers and tools must fall back to IPv4.
+func TestPreferIPv4(t *testing.T) {
+	if sutIsApache() {
+		t.Skip("this uses paddock's commands")
 	}
 	c := newCluster(t, "PPP", "quorumListenOnAllIPs=true\n")
 	if _, err := os.Stat("/proc/net/if_inet6"); err != nil || !c.lab.real {
 		t.Skip("needs network namespaces with IPv6")
 	}
 	c.useDualStackNames()
-	c.use(earlier)
 	c.flags += " -Djava.net.preferIPv4Stack=true"
 	c.startAll()
 	cr := newCrew(c, len(c.servers))
 	cr.start()
 	for _, s := range c.leaderLast() {
-		cr.replace(s, syscall.SIGTERM, current)
 		cr.promote(s)
 	}
 	cr.verify()

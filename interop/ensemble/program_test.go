@@ -85,12 +85,8 @@ func (c *cluster) awaitTiming() {
 }
 
 // lacksQuickFailover reports whether the program of a server that serves has no quick failover.
-// An earlier paddock is asked, since e7dcb21 has it and be64646 does not.
 func (s *server) lacksQuickFailover() bool {
-	if s.program() == earlier {
-		return s.metric("paddock_quick_failover") < 0
-	}
-	return s.program() != current
+	return s.program() != current && s.program() != earlier
 }
 
 // promote makes one of three voters the leader, under load. It lets the third fall behind, so that

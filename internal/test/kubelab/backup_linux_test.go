@@ -37,7 +37,6 @@ func (r *release) scrapeAnnotated() (string, error) {
 }
 
 // With --reuse-values, the templates get the old chart's defaults, which lack every newer key.
-// The old program ignores TZ in a container, so the upgrade also changes the servers' time zone.
 func TestUpgradeRecentChart(t *testing.T) {
 	useLab(t)
 	for _, flag := range []string{"reuse-values", "reset-then-reuse-values"} {
@@ -53,11 +52,11 @@ func upgradeRecentChart(r *release, flag string) {
 	r.do("kubectl", "create", "secret", "generic", "zone", "--from-literal=TZ=Asia/Shanghai")
 	r.sasl = zk.DigestMD5("app", "secret")
 	defer r.startWriters()()
-	r.do(upgrade(programs+"/recent-deploy/helm/paddock", quick+",image.tag=recent,metrics.enabled=true,"+
+	r.do(upgrade(lastHelm+"/paddock", quick+",image.tag=last,metrics.enabled=true,"+
 		"backup.enabled=true,backup.existingClaim=backups,backup.every=5s,backup.existingSecret=zone,"+
 		"auth.client.enabled=true,auth.client.serverUsers=app,auth.client.serverPasswords=secret,"+
 		"auth.client.clientUser=app")...)
-	r.settles("the recent release", 3, 0)
+	r.settles("the last release", 3, 0)
 	r.awaitBackup()
 
 	notes := r.do("helm", "upgrade", "shop", chart, flag, "--set=image.tag=", "--disable-openapi-validation")

@@ -13,24 +13,16 @@ import (
 )
 
 const (
-	imageName     = "paddock" // release/rename.sh sets it
-	thisImage     = imageName + ":" + buildinfo.Version
-	shellTag      = buildinfo.Version + "-shell"
-	earlierImage  = "paddock:earlier"  // of the release be64646
-	previousImage = "paddock:previous" // of e7dcb21, the first release with the chart
-	recentImage   = "paddock:recent"   // of the release 57d4032
-	lastImage     = "paddock:last"
-
-	firstTag = "paddock:0.1.0" // in the manifests of the first two
+	imageName = "paddock" // release/rename.sh sets it
+	thisImage = imageName + ":" + buildinfo.Version
+	shellTag  = buildinfo.Version + "-shell"
+	lastImage = "paddock:last" // of the last release
 )
 
 // images fill a container's root, and set its command.
 var images = map[string]func(*container) error{
 	thisImage:           paddock("paddock"),
-	earlierImage:        released("earlier"),
-	previousImage:       released("previous"),
-	recentImage:         released("recent"),
-	lastImage:           released("last"),
+	lastImage:           paddock("last"),
 	"bitnami/zookeeper": bitnami,
 }
 
@@ -45,11 +37,6 @@ func paddock(program string) func(*container) error {
 		}
 		return c.mount(filepath.Join(programs, program), c.argv[0], true)
 	}
-}
-
-// released runs a program that may have been built with cgo.
-func released(program string) func(*container) error {
-	return func(c *container) error { return errors.Join(paddock(program)(c), c.borrow("/lib", "/lib64")) }
 }
 
 // bitnami runs Apache's server with this machine's Java, and with the files that bitnami's scripts would write.

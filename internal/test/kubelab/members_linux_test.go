@@ -4,6 +4,7 @@ package kubelab
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -80,23 +81,6 @@ func TestUpgradeLastRelease(t *testing.T) {
 	r.settles("the last release again", 3, 0)
 }
 
-// The servers of the previous chart do not read their StatefulSet, so a shrink in the same upgrade needs the Job.
-func TestUpgradePreviousChart(t *testing.T) {
-	r := newRelease(t)
-	defer r.startWriters()()
-	r.do(upgrade(previousChart, quick+",image.tag=previous")...)
-	r.settles("the previous release", 3, 0)
-	password := r.awaitSecret("admin")["operator-password"]
-	r.do(upgrade(chart, "image.tag=,replicaCount=1")...)
-	r.settles("this chart with one server", 1, 0)
-	r.do(upgrade(chart, "replicaCount=3")...)
-	r.settles("1 to 3", 3, 0)
-	must(t, unless(strings.TrimSpace(r.do("helm", "get", "hooks", "shop")) == "", "the release still has hooks"))
-	must(t, unless(slices.Equal(password, r.awaitSecret("admin")["operator-password"]), "the operator has another password"))
-	r.do("helm", "rollback", "shop", "1")
-	r.settles("the previous release again", 3, 0)
-}
-
 func TestUpgradeAndLoseVolumes(t *testing.T) {
 	r := newRelease(t)
 	stop := r.startWriters()
@@ -149,18 +133,19 @@ func (r *release) applyManifests(dir string, edits ...string) {
 	r.do("kubectl", "apply", "-f", copied)
 }
 
-// The manifests of an old release get the new image, and then the later manifests.
+// The manifests of the last release get the new image, and are then replaced.
 func TestPlainManifests(t *testing.T) {
 	r := newRelease(t)
 	r.name = "paddock"
 	stop := r.startWriters()
 	defer stop()
-	r.applyManifests(programs+"/earlier-deploy/kubernetes", firstTag, earlierImage)
+	set, err := os.ReadFile(lastManifests + "/statefulset.yaml")
+	must(t, err)
+	image := string(regexp.MustCompile(`image: \S+`).Find(set))
+	r.applyManifests(lastManifests, image, "image: "+lastImage)
 	r.settles("the old manifests", 3, 0)
-	r.applyManifests(programs+"/earlier-deploy/kubernetes", firstTag, thisImage)
+	r.applyManifests(lastManifests, image, "image: "+thisImage)
 	r.settles("the new image", 3, 0)
-	r.applyManifests(programs+"/previous-deploy/kubernetes", firstTag, thisImage)
-	r.settles("the previous manifests", 3, 0)
 	r.applyManifests(manifests)
 	r.settles("the new manifests", 3, 0)
 	r.applyManifests(manifests, "replicas: 3", "replicas: 1",

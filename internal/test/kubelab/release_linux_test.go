@@ -23,8 +23,8 @@ const (
 )
 
 var (
-	previousChart = programs + "/previous-deploy/helm/paddock"
 	lastHelm      = programs + "/last-deploy/helm" // of the last release
+	lastManifests = programs + "/last-deploy/kubernetes"
 )
 
 // A release is one ensemble in a namespace of its own. Helm knows it as "shop".

@@ -35,8 +35,8 @@ func (r *release) awaitSecret(suffix string) (data map[string][]byte) {
 func TestRenderGrowsAndShrinks(t *testing.T) {
 	r := newRelease(t)
 	defer r.startWriters()()
-	r.apply(previousChart, "image.tag=previous", "--no-hooks")
-	r.settles("the previous release", 3, 0)
+	r.apply(lastHelm+"/paddock", "image.tag=last", "--no-hooks")
+	r.settles("the last release", 3, 0)
 	password := r.awaitSecret("admin")["operator-password"]
 	r.apply(chart, "replicaCount=3")
 	r.settles("this chart", 3, 0)

@@ -1,5 +1,5 @@
 {{- /*
-Servers change their members by themselves. This file is for those that cannot: they have no Role, or an earlier chart has made them.
+Servers change their members by themselves. This file is for those that cannot: they have no Role.
 
 The Job NAME-members runs before Helm applies the objects, and then only removes members. It runs again after that, and
 then brings back those that an unfinished shrink has removed. It is one object, so each run ends a Job that an earlier
