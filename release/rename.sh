@@ -50,7 +50,7 @@ rename_module() {
 	# The chart's annotation keys look like import paths, but running pods carry them.
 	edit '(?:(?<![\w/.-])|(?<=\.\.\.))paddock/' '$address/' . ':!deploy' ':!CHANGELOG.md' ':!docs/internals/releasing.md'
 	edit '(?<=\s)paddock(?=\s)' '$address' '*go.mod'
-	edit '-(require|replace)="?\Kpaddock(?=[\@=])' '$address' compat docs interop
+	edit '-(require|replace)="?\Kpaddock(?=[\@=])' '$address' docs interop
 	edit '\bmodule +(!?= ")?\Kpaddock(?=["\\])' '$address' '*.go'
 	edit 'homePage += \K""' '"https://$address"' release/names.go
 	rm internal/test/manual/import_test.go # it tests a replace directive that the manual no longer needs
@@ -105,11 +105,12 @@ update_manual() {
 update_changelog() {
 	# This matches the newest release's heading and summary, up to the blank line before the next heading.
 	local summary='\A(?>(?s:.*?^## .*?)(?=\n##))'
-	# Add the heading unless it is there, and then append to its list.
-	edit "$summary"'\K(\n### Upgrade notes\n\n)?' '\n### Upgrade notes\n\n' CHANGELOG.md
-	edit "$summary"'\n### Upgrade notes\n\n(?s:.*?)\K(?=\n##)' \
-		'- **The Go module is now `$address`.** Change imports such as `paddock/zk` to `$address/zk`, and remove the `replace` directive.
-- The chart and the manifests now pull `$image` by default.\n' CHANGELOG.md
+	# Add the heading unless the newest release has it, and then put the steps first.
+	grep -qx '### Upgrade notes' <<<"$(awk '/^## / { releases++ } releases == 1' CHANGELOG.md)" ||
+		edit "$summary"'\K' '\n### Upgrade notes\n\n' CHANGELOG.md
+	edit '\A(?s:.*?)^### Upgrade notes\n\n\K' \
+		'- [ ] **The Go module is now `$address`.** Change imports such as `paddock/zk` to `$address/zk`, and remove the `replace` directive.
+- [ ] Allow pulls of `$image`, which the chart and the manifests now use by default.\n\n' CHANGELOG.md
 }
 
 [[ $# = [23] ]] || fail "usage: release/rename.sh ADDRESS IMAGE [SITE]"
