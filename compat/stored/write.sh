@@ -216,7 +216,8 @@ write_writers() {
 }
 
 write_export_counter() {
-	serve one --port "${Z#*:}" --data-dir "$work/counter"
+	cd "$work"
+	serve one --port "${Z#*:}" --data-dir counter
 	wait_for serves
 	fill
 	cli create -s /app/queue/item- next
