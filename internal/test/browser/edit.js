@@ -103,6 +103,21 @@ export const tests = {
     assert.equal(String(await stored(site, '/hosts')), 'db1\ndb2\ndb3\n');
   },
 
+  async 'a key that both sides set on different lines needs a choice'(tab, site) {
+    tab.expectFailure(412);
+    await put(site.address, { '/twice': 'host=db1\nuser=shop\npool=20\n' });
+    await tab.visit('tree/twice');
+    await replace(tab, 'host', 'port=1\nhost');
+    await site.cli('set', '/twice', 'host=db1\nuser=admin\npool=20\nport=2\n');
+    await tab.press('Review and save');
+    await tab.shows(tab.dialog, 'Both of you set port, on different lines');
+    await tab.glance('key-twice');
+    await tab.field('Keep mine').check();
+    await tab.press('Review');
+    await tab.confirm('Save');
+    assert.equal(String(await stored(site, '/twice')), 'port=1\nhost=db1\nuser=admin\npool=20\n');
+  },
+
   async 'JSON is merged by its members'(tab, site) {
     tab.expectFailure(412);
     await put(site.address, { '/forms/flags': '{"hosts":["a"],"retries":3,"timeoutMs":3000}' });

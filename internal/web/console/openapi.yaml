@@ -574,6 +574,7 @@ paths:
                       required: [items]
                       properties:
                         items: { $ref: "#/components/schemas/TextLines" }
+                        keys: { type: array, items: { type: string }, description: What the sides of the conflict set on different lines. }
                         conflict:
                           type: object
                           required: [base, mine, theirs]

@@ -110,11 +110,15 @@ func TestChangesInsideLines(t *testing.T) {
 	}
 }
 
-// merged writes a line as a word, and a conflict as <mine|theirs>.
 func merged(base, mine, theirs string) string {
 	lines := strings.NewReplacer(" ", "\n").Replace
+	return brief(Merge(lines(base), lines(mine), lines(theirs)))
+}
+
+// brief writes a line as a word, and a conflict as <mine|theirs>.
+func brief(sections []Section[string]) string {
 	var words []string
-	for _, s := range Merge(lines(base), lines(mine), lines(theirs)) {
+	for _, s := range sections {
 		words = append(words, s.Items...)
 		if c := s.Conflict; c != nil {
 			words = append(words, "<"+strings.Join(c.Mine, " ")+"|"+strings.Join(c.Theirs, " ")+">")

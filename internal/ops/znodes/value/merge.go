@@ -15,6 +15,7 @@ import (
 type Section[T comparable] struct {
 	Items    []T          `json:"items"`
 	Conflict *Conflict[T] `json:"conflict,omitempty"`
+	Keys     []string     `json:"keys,omitempty"` // what the sides of the conflict set on different lines
 }
 
 // A Conflict is a part that both sides have changed, each in another way.
@@ -46,29 +47,45 @@ type hunk struct {
 // inPlace reports whether h changes lines without adding or removing any.
 func (h hunk) inPlace() bool { return len(h.lines) == h.end-h.start }
 
+// A part is a range of the base, and what each side has in its place.
+type part struct{ base, mine, theirs []string }
+
+func (p part) merge() Section[string] { return MergePart(p.base, p.mine, p.theirs) }
+
 // Merge merges two edits of a text line by line. The items are lines, to be joined with \n.
+// It is also a conflict if the sides set the same key on different lines.
 func Merge(base, mine, theirs string) []Section[string] {
-	return mergeLines(strings.Split(base, "\n"), strings.Split(mine, "\n"), strings.Split(theirs, "\n"))
+	parts := splitInParts(strings.Split(base, "\n"), strings.Split(mine, "\n"), strings.Split(theirs, "\n"))
+	return mergeSettings(parts)
 }
 
-func mergeLines(lines, mine, theirs []string) []Section[string] {
+func mergeLines(lines, mine, theirs []string) (sections []Section[string]) {
+	for _, p := range splitInParts(lines, mine, theirs) {
+		sections = append(sections, p.merge())
+	}
+	return sections
+}
+
+// splitInParts cuts three texts into parts that have independent lines.
+func splitInParts(lines, mine, theirs []string) (parts []part) {
 	hunks := slices.Concat(hunksOf(lines, mine, true), hunksOf(lines, theirs, false))
 	slices.SortStableFunc(hunks, func(a, b hunk) int { return cmp.Or(a.start-b.start, a.end-b.end) })
-	sections, done := []Section[string]{}, 0
+	done := 0
 	keepUpTo := func(end int) {
 		if end > done {
-			sections = append(sections, Section[string]{Items: lines[done:end]})
+			same := lines[done:end]
+			parts = append(parts, part{same, same, same})
 		}
 	}
 	for len(hunks) > 0 {
 		n, end := overlapping(hunks)
 		group, start := hunks[:n], hunks[0].start
 		keepUpTo(start)
-		sections = append(sections, MergePart(lines[start:end], apply(lines[:end], group, true), apply(lines[:end], group, false)))
+		parts = append(parts, part{lines[start:end], apply(lines[:end], group, true), apply(lines[:end], group, false)})
 		hunks, done = hunks[n:], end
 	}
 	keepUpTo(len(lines))
-	return sections
+	return parts
 }
 
 func hunksOf(base, lines []string, mine bool) (hunks []hunk) {

@@ -4,7 +4,6 @@ package value
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 )
 
@@ -57,23 +56,5 @@ func mergeAlone(base, mine, theirs string) (text string, clean bool) {
 		}
 		lines = append(lines, s.Items...)
 	}
-	text = strings.Join(lines, "\n")
-	inMine, inTheirs := countKeys(mine), countKeys(theirs)
-	for key, n := range countKeys(text) {
-		if n > max(inMine[key], inTheirs[key]) { // each side has the setting on another line
-			return "", false
-		}
-	}
-	return text, true
-}
-
-// settingKey matches the key at the start of a line of properties or YAML, but not the scheme of a URL.
-var settingKey = regexp.MustCompile(`(?m)^([ \t]*[\pL\d_][^\s=:]*)[ \t]*(?:=|:(?:[^/]|$))`)
-
-func countKeys(text string) map[string]int {
-	counts := map[string]int{}
-	for _, match := range settingKey.FindAllStringSubmatch(text, -1) {
-		counts[match[1]]++
-	}
-	return counts
+	return strings.Join(lines, "\n"), true
 }

@@ -12,7 +12,7 @@ import { notice } from '../ui/states.js';
 
 /**
  * @template Item
- * @typedef {{items: Item[], conflict?: {base: Item[], mine: Item[], theirs: Item[], member?: string, canKeepBoth?: boolean}}} Section
+ * @typedef {{items: Item[], keys?: string[], conflict?: {base: Item[], mine: Item[], theirs: Item[], member?: string, canKeepBoth?: boolean}}} Section
  */
 
 /** @typedef {'theirs' | 'mine' | 'both'} Choice */
@@ -84,9 +84,9 @@ export async function resolve({ sections, cause, text, inOrder, next, again }, s
   /** @type {Choice[]} */
   const choices = [];
   let asked = 0;
-  const forms = sections.map(({ conflict }, i) => {
+  const forms = sections.map(({ conflict, keys }, i) => {
     if (!conflict) return null;
-    const { base, mine, theirs, member, canKeepBoth = inOrder && base.length === 0 } = conflict;
+    const { base, mine, theirs, member, canKeepBoth = inOrder && !keys && base.length === 0 } = conflict;
     const [name, index] = [newID(), asked++];
     const choice = (/** @type {Choice} */ side, /** @type {Item[]} */ items) => {
       const onchange = () => ([chosen[i], choices[index]] = [items, side]);
@@ -96,6 +96,7 @@ export async function resolve({ sections, cause, text, inOrder, next, again }, s
     const above = inOrder ? sections[i - 1]?.items.slice(-2) ?? [] : [];
     return h('fieldset', { class: 'conflict' },
       h('legend', {}, `Conflict ${index + 1} of ${total}`, member && [', in ', h('span', { class: 'path' }, member)]),
+      keys && h('p', {}, `Both of you set ${keys.join(', ')}, on different lines.`),
       above.length > 0 && h('div', { class: 'muted' }, h('span', {}, 'Lines above'), lines(above)),
       h('div', { class: 'muted' }, h('span', {}, 'Original'), lines(base)),
       choice('theirs', theirs),
