@@ -4,8 +4,10 @@
 
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
 import { contend, put } from './fixture.js';
-import { ensemble, eventually, freePort, shell, standalone, startConsole } from './servers.js';
+import { ensemble, eventually, freePort, Server, shell, standalone, startConsole } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
@@ -91,6 +93,33 @@ export const tests = {
     reachable = 1;
     await tab.shows(tab.page.locator('.outage'), 'may have no quorum');
     await tab.page.unrouteAll();
+  },
+
+  async 'members behind a load balancer are unknown, which is not full health'(tab, { kind }) {
+    if (kind === 'apache') return;
+    const ports = await Promise.all([1, 2, 3].map(() => Promise.all([freePort(), freePort(), freePort()])));
+    const lines = ports.map(([, quorum, election], i) => `server.${i + 1}=127.0.0.1:${quorum}:${election}`);
+    const settings = ['initLimit=10', 'syncLimit=10', 'clientPortAddress=127.0.0.1', '4lw.commands.whitelist=*', ...lines];
+    const servers = ports.map(([client], i) => new Server('paddock', client, [`clientPort=${client}`, ...settings], i + 1));
+    for (const server of servers) server.start();
+    for (const server of servers) await server.ready();
+    let turn = 0;
+    const port = await freePort();
+    const balancer = createServer({ allowHalfOpen: true }, (client) => {
+      pipeline(client, connect(ports[turn++ % ports.length]?.[0] ?? 0, '127.0.0.1'), client, () => undefined);
+    }).listen(port, '127.0.0.1').unref();
+    const other = await startConsole(await freePort(), '--server', `127.0.0.1:${port}`);
+    await tab.open(other.link);
+    await tab.follow('Ensemble');
+    await tab.shows(tab.page.locator('.connection'), '1 ready, 3 unknown');
+    await tab.shows(tab.card('Members'), 'leads to several servers', 'cannot be reached directly');
+    await tab.shows(tab.card('Doctor'), 'leads to several servers');
+    assert.equal(await tab.page.locator('.connection.good, h1 + span .good').count(), 0);
+    assert.doesNotMatch(await tab.main.innerText(), /split brain/);
+    await tab.glance('balancer');
+    await tab.page.goto('about:blank');
+    await Promise.all([other, ...servers].map((program) => program.stop()));
+    balancer.close();
   },
 
   async 'a second ensemble says what to switch on, and the page outlasts outages'(tab, { kind, address }) {

@@ -41,24 +41,6 @@ func (o *Operator) ensemble(c *api.Call) error {
 	return c.JSON(v)
 }
 
-// poll returns the members and their vitals. It asks the known ones first, and reports a new failure at once,
-// because a search for members would wait for a frozen one several times.
-func (s *state) poll(ctx context.Context, last overview) (roster, []top.Vitals, error) {
-	known := last.roster.Addrs()
-	vitals := s.vitals.at(s.Ensemble, known).Vitals(ctx)
-	for _, v := range vitals {
-		wasUp := func(m member) bool { return m.Addr == v.Addr && m.State != words.Down }
-		if v.State == words.Down && slices.ContainsFunc(last.Members, wasUp) {
-			return last.roster, vitals, nil
-		}
-	}
-	r, err := s.members(ctx)
-	if err == nil && !slices.Equal(r.Addrs(), known) {
-		vitals = s.vitals.at(s.Ensemble, r.Addrs()).Vitals(ctx)
-	}
-	return r, vitals, err
-}
-
 func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	r, vitals, err := s.poll(ctx, s.overview.value) // get holds its mutex
 	if err != nil {
@@ -74,7 +56,12 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}
-		if v.Members = append(v.Members, member{m.ID, m.Host, own, own.Srvr.Paddock}); own.NoMntr {
+		row := member{m.ID, m.Host, own, own.Srvr.Paddock}
+		if r.isBalanced() {
+			row.Vitals = behindBalancer(own.Status)
+		}
+		v.Members = append(v.Members, row)
+		if own.NoMntr {
 			refusing = append(refusing, m.Addr)
 		}
 	}
@@ -83,6 +70,18 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	}
 	s.points.add(v)
 	return v, nil
+}
+
+// behindBalancer keeps only whether the address is served, because each response may be another server's.
+func behindBalancer(s words.Status) top.Vitals {
+	reason := "the address leads to several servers, as a load balancer does"
+	if s.Addr == "" {
+		reason = "it cannot be reached directly, and the console's address leads to several servers"
+	}
+	if s.State == words.Down {
+		reason = s.Reason
+	}
+	return top.NoVitals(words.Status{Addr: s.Addr, State: s.State, Reason: reason})
 }
 
 // kinds reports whether any member has said that it is paddock, and whether any has said that it is Apache's server.
@@ -168,6 +167,8 @@ func (o *Operator) handOver(c *api.Call) error {
 		}
 	}
 	switch {
+	case v.roster.isBalanced():
+		return refused(v.roster.note)
 	case addrs == nil:
 		return refused("none of the servers leads an ensemble")
 	case i >= 0 && !v.Members[i].Paddock:

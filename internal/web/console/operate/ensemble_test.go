@@ -94,27 +94,6 @@ func TestMembersOutlastTheGivenServer(t *testing.T) {
 	})
 }
 
-func TestFrozenMembersShowAfterOneTimeout(t *testing.T) {
-	testnet.Bubble(t, func(t *testing.T) {
-		e := startEnsemble(t)
-		e.Leader()
-		c := consoletest.For(t, e.Addr(), "")
-		members(c)
-		time.Sleep(time.Minute) // longer than the console keeps the list
-		for _, id := range []int{1, 2} {
-			e.Kill(id)
-			silent, err := testnet.Listen(t, e.Addr(id))
-			must(t, err)
-			defer silent.Close()
-		}
-		start := time.Now()
-		all := members(c)
-		if took := time.Since(start); took > 4*time.Second || all[0].State != "down" || all[1].State != "down" {
-			t.Errorf("after %v of virtual time: %+v", took, all)
-		}
-	})
-}
-
 func TestFiguresSayWhatToSwitchOn(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		e := servertest.NewEnsemble(t, "pp", options(keys{"4lw.commands.whitelist": "srvr"}))

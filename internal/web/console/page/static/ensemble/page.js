@@ -70,7 +70,7 @@ export function open({ signal, writable }) {
     board.hidden = false;
     handOver.hidden = !writable || members.length < 2 || !members.some(({ paddock }) => paddock);
     const health = healthOf(members);
-    const lacksWords = notes.some(asksForWord) || (lackedWords && health.tone !== 'good'); // a member that restarts asks for nothing
+    const lacksWords = notes.some(asksForWord) || (lackedWords && ['warning', 'bad'].includes(health.tone)); // a member that restarts asks for nothing
     const states = members.map(({ address, state, mode }) => `${address} ${state} ${mode}`).join();
     if (states !== (lastStates ?? states)) doctor.examine();
     // The doctor's old report would keep the notice on the page. The API caches that report for 5 s.

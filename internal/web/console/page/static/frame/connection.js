@@ -30,7 +30,7 @@ export function monitor(signal) {
     if (!problem && !banner.hidden) document.querySelectorAll('button[data-key="retry"]').forEach((retry) => retry.dispatchEvent(new Event('click')));
     if (problem) report('bad', outage ? 'Disconnected' : 'Not ready', problem);
     else if (outage === undefined) report('plain', 'Connecting');
-    else if (health?.tone === 'warning') report('warning', health.count);
+    else if (health && health.tone !== 'good') report(health.tone, health.count);
     else report('good', 'Connected');
   }
 
