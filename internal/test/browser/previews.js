@@ -3,8 +3,9 @@
 // A dialog acts only on what it has shown, and a page says what it has not seen.
 
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { put } from './fixture.js';
-import { eventually, freePort, shell, startConsole } from './servers.js';
+import { eventually, freePort, session, shell, startConsole } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
@@ -56,6 +57,33 @@ export const tests = {
     await tab.glance('undo-filters');
     await tab.confirm('Restore');
     assert.equal(String(await cli('ls', '/loop')).trim(), '[a, b, c]');
+  },
+
+  async 'Undo reverts all of a multi, and asks before it restores a consumer’s jobs'(tab, { address, cli }) {
+    tab.expectFailure(409);
+    await put(address, { '/books/a': '100', '/books/b': '0', '/jobs/done': '' });
+    await cli('multi', 'set /books/a 40', 'set /books/b 60');
+    await tab.visit('history/books/a');
+    const undoLatest = (/** @type {string} */ text) => tab.card('Changes').locator('.changes > li').filter({ hasText: text }).first().getByRole('button', { name: 'Undo' }).click();
+    await undoLatest('changed');
+    await tab.shows(tab.dialog, /overwrite\s+\/books\/a/, /overwrite\s+\/books\/b/);
+    await tab.glance('undo-multi');
+    await tab.confirm('Revert');
+    assert.equal(String(await cli('get', '/books/b')).trim(), '0');
+
+    const consumer = await session(address, 'delete /jobs/done');
+    await sleep(1100);
+    await consumer.close('delete /jobs');
+    await tab.visit('history/jobs');
+    await tab.shows(tab.card('Changes'), /deleted[^]*deleted/);
+    await undoLatest('deleted');
+    await tab.field('Restore only this transaction').check();
+    await tab.glance('undo-earlier');
+    await tab.press('Preview');
+    await tab.shows(tab.dialog, '1 znode to create', /Earlier deletions\s+not restored/);
+    await tab.glance('undo-alone');
+    await tab.confirm('Restore');
+    assert.equal(String(await cli('ls', '/jobs')).trim(), '[]');
   },
 
   async 'with slow responses a double click is one action, and Copy shows what it overwrites'(tab, { address, cli }) {

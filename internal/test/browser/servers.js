@@ -207,8 +207,9 @@ export async function openSession(flags, lines) {
   await eventually(() => assert.match(output, /"ids"/));
   assert.doesNotMatch(output, /"error"/);
   return {
-    async close() {
-      child.stdin.end();
+    /** @param {string} [last] One more command. */
+    async close(last = '') {
+      child.stdin.end(`${last}\n`);
       await exited; // it may have ended with its session
     },
   };

@@ -896,7 +896,9 @@ paths:
       operationId: undoTransaction
       tags: [history]
       summary: Revert all deletions, values and creates of one transaction, and keep later changes.
-      description: If it ends a recursive deletion, the earlier transactions of that deletion are reverted too.
+      description: |
+        If it ends a recursive deletion, the earlier transactions of that deletion are reverted too. If they took over a second,
+        they may also be an application's finished work, so the call fails with 409 Ambiguous unless it has `earlier`.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -907,6 +909,7 @@ paths:
               required: [path, zxid]
               properties:
                 path: { type: string, description: Any znode that it has changed. }
+                earlier: { type: boolean, description: "Whether to include the session's preceding deletions in the subtree, back to a pause of a minute." }
                 zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }

@@ -18,14 +18,21 @@ import (
 )
 
 const (
+	maxBurst = time.Second // the longest series of deletions that is taken for one without asking
 	maxPause = time.Minute // between two transactions of one recursive deletion
 	maxStall = time.Hour   // the longest pause that still gets a warning
 )
 
+// ErrAmbiguous means that a parent's deletion follows those of its descendants slowly. The files cannot tell a slow
+// recursive deletion from a consumer that finishes its jobs and then removes their queue.
+var ErrAmbiguous = errors.New("the same session deleted other znodes in this subtree earlier")
+
 // Transaction returns the arguments of Undo that revert all of transaction z, which has changed something at or
-// below at. If z ends a recursive deletion, they include its earlier transactions.
+// below at. If z ends a series of deletions in its subtree, earlier says whether to include them. If that is nil,
+// a quick series is included, and for a slow one it returns ErrAmbiguous with the arguments for z alone.
 // The session may be unable to read the query's path, so the caller must show it only after Undo has succeeded.
-func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid) (past.Query, undo.Kinds, error) {
+func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
+	earlier *bool) (past.Query, undo.Kinds, error) {
 	var last past.Change
 	var ephemerals []string
 	root, onlyDeletes, outside := "", true, false
@@ -59,7 +66,15 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid) (past
 	if !onlyDeletes || last.Path != root {
 		return q, undo.Kinds{Values: true, Creates: true}, nil
 	}
-	q.Since, q.Sessions = past.AtZxid(r.deletionStart(ctx, last)), []int64{last.Session}
+	q.Sessions = []int64{last.Session}
+	if earlier != nil && !*earlier {
+		return q, undo.Kinds{}, nil
+	}
+	start, ok := r.deletionStart(ctx, last, earlier != nil)
+	if !ok {
+		return q, undo.Kinds{}, ErrAmbiguous
+	}
+	q.Since = past.AtZxid(start)
 	return q, undo.Kinds{}, nil
 }
 
@@ -81,12 +96,16 @@ func (r *Reader) noteEphemerals(ctx context.Context, paths []string, z proto.Zxi
 
 // deletionStart returns the first transaction of the recursive deletion that ends with last. Since then, that
 // session has done nothing else in the subtree, and has never paused for long.
-func (r *Reader) deletionStart(ctx context.Context, last past.Change) proto.Zxid {
+// It reports false if that took longer than maxBurst, unless mayBeSlow.
+func (r *Reader) deletionStart(ctx context.Context, last past.Change, mayBeSlow bool) (proto.Zxid, bool) {
 	first := last.Point
 	for {
 		earlier, didMore := r.deletionBefore(ctx, last, first, maxPause)
+		if !mayBeSlow && earlier.Zxid != 0 && last.Time.Sub(earlier.Time) > maxBurst {
+			return 0, false
+		}
 		if didMore {
-			return cmp.Or(earlier.Zxid, first.Zxid)
+			return cmp.Or(earlier.Zxid, first.Zxid), true
 		}
 		if earlier.Zxid == 0 {
 			break
@@ -97,7 +116,7 @@ func (r *Reader) deletionStart(ctx context.Context, last past.Change) proto.Zxid
 		r.files.Warnf("the same session deleted more in this subtree over a minute earlier, and that is not " +
 			"restored: use Undo deletions")
 	}
-	return first.Zxid
+	return first.Zxid, true
 }
 
 // deletionBefore looks at what the session of last did in its subtree, in the span before end. It returns the first

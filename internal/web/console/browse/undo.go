@@ -16,6 +16,7 @@ import (
 	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
+	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/web/console/api"
@@ -33,8 +34,9 @@ type undoing struct {
 
 type transactionUndoing struct {
 	consent
-	Path string `json:"path"`
-	Zxid string `json:"zxid"`
+	Path    string `json:"path"`
+	Zxid    string `json:"zxid"`
+	Earlier *bool  `json:"earlier"`
 }
 
 func (s selection) parseUndo(r request) (past.Query, error) {
@@ -91,8 +93,9 @@ func undoTransaction(r request, b *transactionUndoing) error {
 		return err2
 	}
 	var plan *undo.Plan
-	q, kinds, err := history.Transaction(r.Context(), b.Path, z)
-	if err == nil {
+	q, kinds, err := history.Transaction(r.Context(), b.Path, z, b.Earlier)
+	ambiguous := errors.Is(err, visible.ErrAmbiguous)
+	if err == nil || ambiguous { // only a plan shows that the caller may see the transaction
 		plan, err = history.Undo(r.Context(), q, kinds, true)
 	}
 	if errors.Is(err, undo.ErrNothingDeleted) { // its text would reveal the path of a hidden transaction
@@ -101,6 +104,10 @@ func undoTransaction(r request, b *transactionUndoing) error {
 	}
 	if err != nil {
 		return r.undoRefusal(err, q, kinds)
+	}
+	if ambiguous {
+		return api.Errorf(http.StatusConflict, "Ambiguous", "%v", visible.ErrAmbiguous).
+			WithHint("Set earlier to true if that was a recursive deletion, and to false to leave those znodes deleted.")
 	}
 	if from, to := plan.Moments(); from.Zxid != to.Zxid {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("this includes the earlier transactions of the same recursive "+

@@ -83,15 +83,20 @@ function namesOf(sessions) {
 export function undoTransaction({ path, zxid, time, cause }, changes, reload) {
   const deletesSubtree = changes.every(({ op }) => op === 'delete') && changes.some((change) => change.path === path);
   const done = deletesSubtree ? () => go(addressOf('tree', path)) : reload;
+
+  /** @type {Parameters<typeof earlierStep>[0]} */
+  const preview = (earlier, open) => planStep({
+    label: deletesSubtree ? 'Restore' : 'Revert',
+    scope: [['Transaction', zxid], ['Time', dateTime(time)], ['Earlier deletions', earlier !== undefined && (earlier ? 'included' : 'not restored')]],
+    send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, earlier, ...mode }, signal }),
+    done,
+  }, open);
+
   openDialog(`Undo the ${deletesSubtree ? 'deletion of' : 'change to'} ${shortPath(path)}`, async (open) => {
     try {
-      return await planStep({
-        label: deletesSubtree ? 'Restore' : 'Revert',
-        scope: [['Transaction', zxid], ['Time', dateTime(time)]],
-        send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, ...mode }, signal }),
-        done,
-      }, open);
+      return await preview(undefined, open);
     } catch (error) {
+      if (hasCode(error, 'Ambiguous')) return earlierStep(preview);
       if (changes.length > 1 || !hasCode(error, 'Differs')) throw error;
       return {
         content: [
@@ -103,6 +108,24 @@ export function undoTransaction({ path, zxid, time, cause }, changes, reload) {
       };
     }
   }, { large: true });
+}
+
+/**
+ * Asks whether earlier deletions belong to the one that is undone. Nothing is preselected: only the user knows.
+ * @param {(earlier: boolean | undefined, open: AbortSignal) => ReturnType<typeof planStep>} preview
+ */
+function earlierStep(preview) {
+  const radio = () => h('input', { type: 'radio', name: 'earlier', required: true });
+  const [alone, all] = [radio(), radio()];
+  return {
+    content: [
+      notice('warning', 'The same session deleted other znodes in this subtree earlier. That may be a slow recursive delete, or work that an application had finished and would do again.'),
+      h('label', { class: 'check' }, alone, 'Restore only this transaction'),
+      h('label', { class: 'check' }, all, 'Also restore the earlier deletions'),
+      h('p', { class: 'muted' }, 'To choose a time range instead, use Undo deletions.'),
+    ],
+    action: { label: 'Preview', run: (/** @type {AbortSignal} */ open) => preview(all.checked, open) },
+  };
 }
 
 /**
