@@ -73,7 +73,8 @@ export const tests = {
 
     const consumer = await session(address, 'delete /jobs/done');
     await sleep(1100);
-    await consumer.close('delete /jobs');
+    await consumer.run('delete /jobs');
+    await consumer.close();
     await tab.visit('history/jobs');
     await tab.shows(tab.card('Changes'), /deleted[^]*deleted/);
     await undoLatest('deleted');
@@ -148,6 +149,33 @@ export const tests = {
     await tab.press('Search');
     await tab.shows(tab.main, 'The result is incomplete', 'no permission');
     await tab.glance('locks-incomplete');
+  },
+
+  async 'End session rechecks the lock and the znodes of every preview'(tab, { address, cli }) {
+    tab.expectFailure(409);
+    await put(address, { '/busy/job': '' });
+    const holder = await session(address, 'create -e /busy/job/x-lock-0000000000 worker');
+    const holderRuns = async (/** @type {string} */ line) => {
+      await holder.run(line);
+      await cli('sync', '/busy'); // so that every member has the change
+    };
+    await tab.visit('locks/busy');
+    await tab.becomeAlice();
+    await tab.press('Search');
+    await tab.press('End session');
+    await tab.shows(tab.dialog, 'loses 1 ephemeral znode');
+    for (const n of [2, 3]) {
+      await holderRuns(`create -e /busy/unseen-${n}`);
+      await tab.dialog.getByRole('button', { name: 'End session' }).click();
+      await tab.shows(tab.dialog, 'was not ended', `loses ${n} ephemeral znodes`);
+    }
+    await tab.glance('end-session-again');
+    await holderRuns('delete /busy/job/x-lock-0000000000');
+    await tab.press('End session');
+    await tab.shows(tab.dialog, 'no longer holds');
+    await tab.glance('end-session-released');
+    assert.match(String(await cli('ls', '/busy')), /unseen-2, unseen-3/);
+    await holder.close();
   },
 
   async 'locks that are still held follow a screen of released ones'(tab, { address, cli }) {

@@ -207,9 +207,14 @@ export async function openSession(flags, lines) {
   await eventually(() => assert.match(output, /"ids"/));
   assert.doesNotMatch(output, /"error"/);
   return {
-    /** @param {string} [last] One more command. */
-    async close(last = '') {
-      child.stdin.end(`${last}\n`);
+    /** @param {string} line One more command. */
+    async run(line) {
+      output = '';
+      child.stdin.write(`${line}\nwhoami\n`);
+      await eventually(() => assert.match(output, /"ids"/));
+    },
+    async close() {
+      child.stdin.end();
       await exited; // it may have ended with its session
     },
   };

@@ -116,8 +116,7 @@ function endSession(lock, { session = '', id, client, since }, changed) {
     /** @param {AbortSignal} open */
     const run = async (open) => {
       try {
-        // The znodes of a busy client would change after every preview. It must still hold the lock.
-        const ended = await send(again ? {} : { fingerprint });
+        const ended = await send({ fingerprint });
         toast(`Ended the session ${session}, with ${plural(ended.ephemerals, 'ephemeral znode')}.`);
         return changed();
       } catch (error) {
@@ -128,12 +127,13 @@ function endSession(lock, { session = '', id, client, since }, changed) {
     };
     return {
       content: [
-        again && notice('warning', 'The session’s znodes have changed since the preview, so it was not ended. Its client is running, and the list below may change again.'),
+        again && notice('warning', ['The session’s znodes have changed since the preview, so it was not ended. Its client is running. If they keep changing, stop the client, or run ',
+          h('code', {}, `paddock admin end-session ${session}`), '.']),
         h('div', { class: 'boxed' }, facts([['Holds', lock.path], ['Name', id], ['Host', client], ['Requested', since && dateTime(since)], ['Session', session]])),
         notice('warning', `The session loses ${plural(ephemerals, 'ephemeral znode')} and all its locks. If the client is still running, its work may briefly overlap with the next holder’s.`),
         paths.length > 0 && changeList(paths.map((path) => ({ action: 'delete', path })), ephemerals),
       ],
-      action: { label: again ? 'End session anyway' : 'End session', destroys: true, run },
+      action: { label: 'End session', destroys: true, run },
       replaces: again,
     };
   }
