@@ -23,9 +23,9 @@ export async function launch() {
     args: ['--disable-gpu', '--disable-quic', '--no-proxy-server'],
     ignoreDefaultArgs: ['--hide-scrollbars'],
   });
-  const page = await browser.newPage({ locale: 'en-US', timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
-  page.setDefaultTimeout(patience);
-  return { browser, page };
+  const context = await browser.newContext({ locale: 'en-US', timezoneId: 'Asia/Shanghai', permissions: ['clipboard-read', 'clipboard-write'] });
+  context.setDefaultTimeout(patience);
+  return { browser, page: await context.newPage() };
 }
 
 /** One person's window. */

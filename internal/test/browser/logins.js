@@ -51,6 +51,31 @@ export const tests = {
     await stop();
   },
 
+  async 'clearing credentials asks about edits, and leaves none in any tab'(tab) {
+    tab.expectFailure(403);
+    await tab.visit('tree/vault/account');
+    await tab.becomeAlice();
+    const second = await tab.page.context().newPage();
+    try {
+      await second.goto(tab.page.url());
+      for (const page of [second, tab.page]) {
+        await page.getByRole('button', { name: 'Edit', exact: true }).click();
+        await page.getByLabel('New value').fill('swordfish and chips');
+      }
+      await tab.press('alice');
+      await tab.press('Clear');
+      await tab.shows(tab.dialog, 'not saved', '/vault/account');
+      await tab.glance('clear-credentials');
+      await tab.confirm('Discard and clear credentials');
+      for (const page of [tab.page, second]) {
+        await tab.shows(page.getByRole('main'), 'You cannot read this znode');
+        assert.equal(await page.getByLabel('New value').count(), 0);
+      }
+    } finally {
+      await second.close();
+    }
+  },
+
   async 'drafts and dialogs outlast a restart of the console, but only for their user'(tab, { address }) {
     tab.expectFailure(401);
     tab.expectFailure('net');

@@ -13,9 +13,17 @@ export function draftKey(path) {
   return bound.owner + path;
 }
 
-/** Returns the paths of the drafts that differ from their znodes. */
-export function unsavedPaths() {
-  const edited = [...drafts.values()].filter(({ base, text, isNull }) => text !== textOf(base) || isNull !== base.value.null);
+/** @param {string} owner As in bound. If it is empty, all drafts go. */
+export function discardDrafts(owner) {
+  for (const key of drafts.keys()) {
+    if (key.startsWith(owner)) drafts.delete(key);
+  }
+}
+
+/** Returns the paths of an owner's drafts, or of all, that differ from their znodes. */
+export function unsavedPaths(owner = '') {
+  const own = [...drafts].filter(([key]) => key.startsWith(owner)).map(([, draft]) => draft);
+  const edited = own.filter(({ base, text, isNull }) => text !== textOf(base) || isNull !== base.value.null);
   return edited.map(({ base }) => base.path);
 }
 

@@ -9,6 +9,7 @@ import { badge, button, field, segments, select, textInput } from '../ui/control
 import { openDialog } from '../ui/dialog.js';
 import { icon } from '../ui/icons.js';
 import { notice } from '../ui/states.js';
+import { clearCredentials } from './logout.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Context } from './pages.js' */
@@ -61,11 +62,10 @@ export function editCredentials({ ensemble, restart }) {
   const secret = textInput({ type: 'password', required: true });
   const fields = h('div', { class: 'stack' });
   const offer = () => fill(fields, field(scheme.value ? 'User' : 'Scheme name', name), field(scheme.value ? 'Password' : 'Data', secret));
-  const problem = h('div', { class: 'stack' });
-  const forget = () => call('delete', '/api/v1/credentials').then(() => {
+  const forget = () => {
     close();
-    restart();
-  }, (error) => fill(problem, notice('bad', describe(error).text)));
+    clearCredentials(restart);
+  };
 
   offer();
   const close = openDialog('Credentials', {
@@ -74,7 +74,7 @@ export function editCredentials({ ensemble, restart }) {
       ensemble.credentials.length > 0 && h('div', { class: 'row' },
         h('div', { class: 'row grow' }, 'In use:', ensemble.credentials.map((held) => badge(`${held.scheme}:${held.user}`, 'good'))),
         button('Clear', forget)),
-      problem, field('Scheme', scheme), fields,
+      field('Scheme', scheme), fields,
     ],
     action: {
       label: 'Add',

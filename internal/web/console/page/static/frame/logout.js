@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Log out. Somebody else may sit at the browser next, so no tab keeps anything.
+// Log out, and clearing credentials. Somebody else may sit at the browser next, so no tab keeps anything.
 
+import { bound } from '../api/binding.js';
 import { call } from '../api/client.js';
 import { describe, Failure } from '../api/failure.js';
 import { h } from '../lib/dom.js';
@@ -9,28 +10,31 @@ import { discardDialogs, openDialog } from '../ui/dialog.js';
 import { pathText } from '../ui/path.js';
 import { notice } from '../ui/states.js';
 import { clearToasts } from '../ui/toast.js';
-import { drafts, unsavedPaths } from './drafts.js';
+import { discardDrafts, unsavedPaths } from './drafts.js';
 import { forgetName } from './name.js';
 
 const tabs = new BroadcastChannel(`logout ${document.baseURI}`);
 
-/** Drops all that the last user has typed or seen. */
-export function forgetUser() {
-  drafts.clear();
-  discardDialogs();
+/** Drops all that the last user has typed or seen: in one ensemble if owner is that of bound, and otherwise in all. */
+export function forgetUser(owner = '') {
+  discardDrafts(owner);
+  discardDialogs(owner);
   clearToasts();
 }
 
-/** @param {() => unknown} restart */
-function leave(restart) {
-  forgetUser();
-  history.replaceState(null, '', document.baseURI);
+/**
+ * @param {string} owner As for forgetUser.
+ * @param {() => unknown} restart
+ */
+function leave(owner, restart) {
+  forgetUser(owner);
+  if (!owner) history.replaceState(null, '', document.baseURI);
   restart();
 }
 
 /** @param {() => unknown} restart */
 export function followOtherTabs(restart) {
-  tabs.addEventListener('message', () => leave(restart));
+  tabs.addEventListener('message', ({ data }) => leave(data, restart));
 }
 
 /** @param {() => unknown} restart */
@@ -42,17 +46,38 @@ export function logOut(restart) {
       throw new Failure({ code: 'LoggedIn', message: 'you are still logged in', hint: describe(error).text });
     }
     forgetName();
-    tabs.postMessage(null);
-    leave(restart);
+    tabs.postMessage('');
+    leave('', restart);
   }
 
-  const unsaved = unsavedPaths();
+  runOrAsk('Log out', unsavedPaths(), run);
+}
+
+/** @param {() => unknown} restart */
+export function clearCredentials(restart) {
+  const { owner } = bound;
+  async function run() {
+    await call('delete', '/api/v1/credentials');
+    tabs.postMessage(owner);
+    leave(owner, restart);
+  }
+
+  runOrAsk('Clear credentials', unsavedPaths(owner), run);
+}
+
+/**
+ * Asks first if there are unsaved edits.
+ * @param {string} title
+ * @param {string[]} unsaved
+ * @param {() => Promise<void>} run
+ */
+function runOrAsk(title, unsaved, run) {
   if (unsaved.length === 0) {
-    run().catch((error) => openDialog('Log out', { content: notice('bad', describe(error).text), action: { label: 'Try again', run } }));
+    run().catch((error) => openDialog(title, { content: notice('bad', describe(error).text), action: { label: 'Try again', run } }));
     return;
   }
-  openDialog('Log out', {
+  openDialog(title, {
     content: [notice('warning', 'Your edits of these znodes are not saved.'), h('ul', { class: 'lines boxed' }, unsaved.map((path) => h('li', {}, pathText(path))))],
-    action: { label: 'Discard and log out', destroys: true, run },
+    action: { label: `Discard and ${title.toLowerCase()}`, destroys: true, run },
   });
 }

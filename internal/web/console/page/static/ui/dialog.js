@@ -33,8 +33,11 @@ export function showOwnDialogs() {
   for (const { owner, setVisible } of dialogs) setVisible(owner === bound.owner);
 }
 
-export function discardDialogs() {
-  for (const { discard } of dialogs) discard();
+/** @param {string} owner As in bound. If it is empty, all dialogs go. */
+export function discardDialogs(owner) {
+  for (const dialog of dialogs) {
+    if (dialog.owner.startsWith(owner)) dialog.discard();
+  }
 }
 
 /**
