@@ -1214,7 +1214,7 @@ components:
       in: query
       description: Read the past, from the files of --from.
       schema: { $ref: "#/components/schemas/Moment" }
-    valueFormat: { name: format, in: query, description: "The default is a guess among the first four, and auto is a guess among all.", schema: { type: string, enum: [text, json, xml, hex, yaml, properties, auto] } }
+    valueFormat: { name: format, in: query, description: The default is a guess., schema: { type: string, enum: [text, json, xml, hex, yaml, properties] } }
     charset: { name: charset, in: query, description: The default is a guess., schema: { type: string, enum: [utf-8, gbk, iso-8859-1] } }
     packing: { name: packing, in: query, description: The default is a guess., schema: { type: string, enum: [none, gzip, zlib] } }
     ensemble:

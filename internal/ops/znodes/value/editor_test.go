@@ -25,7 +25,7 @@ func TestGuess(t *testing.T) {
 		"Note: this is\nonly prose":       "text utf-8",
 		"db1:3306\ndb2:3306":              "text utf-8",
 	} {
-		if v := Open([]byte(data), View{Format: Auto}); v.Format+" "+v.Charset != want {
+		if v := Open([]byte(data), View{}); v.Format+" "+v.Charset != want {
 			t.Errorf("%q is guessed to be %v, want %s", data, v.View, want)
 		}
 	}

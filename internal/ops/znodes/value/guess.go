@@ -62,9 +62,9 @@ func (v *Value) guessFormat() string {
 		return JSON
 	case strings.HasPrefix(text, "<") && strings.HasSuffix(text, ">"):
 		return XML
-	case v.Format == Auto && consistsOf(text, propertyLine):
+	case consistsOf(text, propertyLine):
 		return Properties
-	case v.Format == Auto && consistsOf(text, yamlLine):
+	case consistsOf(text, yamlLine):
 		return YAML
 	}
 	return Text

@@ -12,10 +12,10 @@ import (
 // and if the result does not parse as present does. The name is that of the znode.
 func TakeBack(name string, before, after, present []byte) (data []byte, ok bool) {
 	var texts []string // base, mine, theirs
-	now := Open(present, View{Format: Auto})
+	now := Open(present, View{})
 	indented := now.Format == XML && now.Indented() != "" // otherwise it is one line, and any two changes conflict
 	for _, each := range [][]byte{after, before, present} {
-		v := Open(each, View{Format: Auto})
+		v := Open(each, View{})
 		if each == nil || v.Format == Hex {
 			return nil, false
 		}

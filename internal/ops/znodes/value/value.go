@@ -29,10 +29,6 @@ const (
 	Plain, Gzip, Zlib    = "none", "gzip", "zlib"
 )
 
-// Auto in place of a format asks for a guess that may also be YAML or Properties. An empty format
-// is never guessed to be these two, which older callers of the console's API do not know.
-const Auto = "auto"
-
 // A View says how to read data. [Open] guesses the fields that are empty.
 type View struct {
 	Format  string `json:"format"`
@@ -48,7 +44,7 @@ func (v View) Check() error {
 		}
 		return fmt.Errorf("%s must be one of %s", name, strings.Join(known, ", "))
 	}
-	return cmp.Or(check("format", v.Format, Text, JSON, XML, Hex, YAML, Properties, Auto),
+	return cmp.Or(check("format", v.Format, Text, JSON, XML, Hex, YAML, Properties),
 		check("charset", v.Charset, UTF8, GBK, Latin1), check("packing", v.Packing, Plain, Gzip, Zlib))
 }
 
@@ -80,7 +76,7 @@ func Open(data []byte, view View) *Value {
 	if v.Charset == "" {
 		v.Charset = guessCharset(v.plain)
 	}
-	if v.Format == "" || v.Format == Auto {
+	if v.Format == "" {
 		v.Format = v.guessFormat()
 	}
 	return v

@@ -41,10 +41,9 @@ func TestShow(t *testing.T) {
 		{"XML in GBK", `<?xml version="1.0" encoding="GBK"?><a x:y='1'> <b>` + gbkHello + `&lt;</b><c/></a>`, View{}, View{XML, GBK, Plain},
 			"comment«<?xml version=\"1.0\" encoding=\"GBK\"?>»\n<tag«a» key«x:y»=string«'1'»>\n  <tag«b»>你好&lt;</tag«b»>\n  <tag«c»/>\n</tag«a»>", ""},
 		{"bad XML", "<a></b>", View{}, View{XML, UTF8, Plain}, "<a></b>", "not valid XML. Line 1"},
-		{"YAML", "# a\nb:\n  - c: 1\n    d: 'e #' # f\n  - http://g#h\ni: true", View{Format: Auto}, View{YAML, UTF8, Plain},
+		{"YAML", "# a\nb:\n  - c: 1\n    d: 'e #' # f\n  - http://g#h\ni: true", View{}, View{YAML, UTF8, Plain},
 			"comment«# a»\nkey«b»:\n  - key«c»: number«1»\n    key«d»: string«'e #'» comment«# f»\n  - http://g#h\nkey«i»: keyword«true»", ""},
-		{"properties", "! a\nb = c\\\n  d=#e\nf=", View{Format: Auto}, View{Properties, UTF8, Plain}, "comment«! a»\nkey«b» = string«c\\\n  d=#e»\nkey«f»=", ""},
-		{"properties without Auto", "a=1\nb=2", View{}, View{Text, UTF8, Plain}, "a=1\nb=2", ""},
+		{"properties", "! a\nb = c\\\n  d=#e\nf=", View{}, View{Properties, UTF8, Plain}, "comment«! a»\nkey«b» = string«c\\\n  d=#e»\nkey«f»=", ""},
 		{"binary", "\xac\xed\x00\x05t", View{}, View{Hex, UTF8, Plain}, "comment«00000000»  ac ed 00 05 74" + strings.Repeat(" ", 36) + "string«|....t|»\n", ""},
 		{"gzip", packed("[]", Gzip), View{}, View{JSON, UTF8, Gzip}, "[]", ""},
 		{"zlib", packed(gbkHello, Zlib), View{}, View{Text, GBK, Zlib}, "你好", ""},
@@ -163,7 +162,7 @@ func FuzzEdit(f *testing.F) {
 		if gbk {
 			view.Charset = GBK
 		}
-		for _, format := range []string{JSON, XML, Hex, YAML, Properties, Auto} {
+		for _, format := range []string{JSON, XML, Hex, YAML, Properties, ""} {
 			Open(data, View{Format: format}).Show()
 		}
 		v := Open(data, view)

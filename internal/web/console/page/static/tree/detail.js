@@ -39,7 +39,7 @@ export function detail(context, path, at, aclChanged) {
   const problem = h('div', { class: 'stack' }, loading());
   const read = coalesced(async () => {
     try {
-      show(await call('get', '/api/v1/znode', { query: { path, at, format: 'auto', indent: writable, ...value.view() }, signal }));
+      show(await call('get', '/api/v1/znode', { query: { path, at, indent: writable, ...value.view() }, signal }));
     } catch (error) {
       if (!signal.aborted) fail(error);
     }
