@@ -209,8 +209,12 @@ export const tests = {
     assert.equal(await tab.card('Value').locator('.line-number').count(), 6);
     await tab.inspect('yaml');
     await tab.row('owner').click();
-    await tab.shows(tab.card('Value').locator('.token-string').first(), 'Müller');
-    await replace(tab, 'Köln', 'Zürich');
+    await tab.shows(tab.card('Value'), 'It may be Latin-1');
+    await tab.press('Edit');
+    await tab.field('Stored as').selectOption('Latin-1');
+    await tab.glance('charset');
+    await tab.confirm('Edit');
+    await tab.field('New value').fill((await tab.field('New value').inputValue()).replace('Köln', 'Zürich'));
     await save(tab);
     assert.equal((await stored(site, '/forms/owner'))?.toString('latin1'), latin.toString('latin1').replace('Köln', 'Zürich'));
   },
@@ -287,7 +291,10 @@ export const tests = {
 
     await tab.row('gbk').click();
     await tab.shows(tab.card('Value'), '中文配置');
-    await replace(tab, '配置', '中');
+    await tab.press('Edit');
+    await tab.field('Stored as').selectOption('GBK');
+    await tab.confirm('Edit');
+    await tab.field('New value').fill('中文中');
     await save(tab);
     assert.equal((await stored(site, '/bytes/gbk'))?.toString('hex'), 'd6d0cec4d6d0');
 

@@ -12,9 +12,8 @@ import (
 
 func TestGuess(t *testing.T) {
 	for data, want := range map[string]string{
-		"owner=M\xfcller\ncity=K\xf6ln\n": "properties iso-8859-1",
-		"Gr\xf6\xdfe":                     "text iso-8859-1",
-		"caf\xe9 \xe0 5\xb0":              "text iso-8859-1",
+		"owner=M\xfcller\ncity=K\xf6ln\n": "properties gbk",
+		"caf\xe9 \xe0 5\xb0":              "hex utf-8",
 		"id\xba\xc5":                      "text gbk", // id号
 		"a" + gbkHello + "b":              "text gbk",
 		"\x94\xb5\x93\xfe\x8e\xec":        "text gbk", // 數據庫

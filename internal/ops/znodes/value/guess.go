@@ -12,45 +12,16 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 )
 
+// guessCharset returns GBK for text that is valid only in that. Much Latin-1 is too, so Open adds a note.
 func guessCharset(data []byte) string {
-	isTextIn := func(charset string) bool {
-		text := decode(data, charset)
-		return !strings.ContainsRune(text, utf8.RuneError) && subtree.IsText([]byte(text))
-	}
-	switch {
-	case utf8.Valid(data):
+	if utf8.Valid(data) {
 		return UTF8
-	case looksWestern(data) && isTextIn(Latin1):
-		return Latin1
-	case isTextIn(GBK):
+	}
+	text := decode(data, GBK)
+	if !strings.ContainsRune(text, utf8.RuneError) && subtree.IsText([]byte(text)) {
 		return GBK
 	}
 	return UTF8
-}
-
-// looksWestern tells Latin-1 from GBK, in which most Western words are valid too. Western text has its
-// bytes above 127 alone or in pairs, within words of ASCII. Chinese has them in runs, and its punctuation
-// and its 3,755 common characters begin with 0xa1 to 0xd7, where Latin-1 has no small letters.
-func looksWestern(data []byte) bool {
-	inWord := func(i int) bool {
-		return i >= 0 && i < len(data) && (unicode.IsLetter(rune(data[i])) || unicode.IsDigit(rune(data[i])))
-	}
-	western, other := 0, 0
-	for start := 0; start < len(data); {
-		end := start
-		for end < len(data) && data[end] >= utf8.RuneSelf {
-			end++
-		}
-		size := end - start
-		fewLetters := size == 1 || size == 2 && data[start] > 0xd7
-		if fewLetters && (inWord(start-1) || inWord(end)) {
-			western++
-		} else {
-			other += size / 2
-		}
-		start = end + 1
-	}
-	return western > other
 }
 
 func (v *Value) guessFormat() string {
@@ -88,4 +59,18 @@ func consistsOf(text string, entry *regexp.Regexp) bool {
 		}
 	}
 	return entries > 0 && strings.Contains(text, "\n")
+}
+
+// MayMisencode reports whether text adds a character to v that Latin-1 would store as other bytes than GBK.
+func (v *Value) MayMisencode(text string) bool {
+	if v.Charset != GBK || v.Format == Hex {
+		return false
+	}
+	old := v.Text()
+	for r := rune(utf8.RuneSelf); r <= unicode.MaxLatin1; r++ {
+		if strings.ContainsRune(text, r) && !strings.ContainsRune(old, r) {
+			return true
+		}
+	}
+	return false
 }

@@ -4,7 +4,9 @@ package value
 
 import (
 	"cmp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // TakeBack returns present without the change from before to after, and with all later changes. It merges as
@@ -12,13 +14,14 @@ import (
 // and if the result does not parse as present does. The name is that of the znode.
 func TakeBack(name string, before, after, present []byte) (data []byte, ok bool) {
 	var texts []string // base, mine, theirs
-	now := Open(present, View{})
+	view, ok := commonView(before, after, present)
+	if !ok {
+		return nil, false
+	}
+	now := Open(present, view)
 	indented := now.Format == XML && now.Indented() != "" // otherwise it is one line, and any two changes conflict
 	for _, each := range [][]byte{after, before, present} {
-		v := Open(each, View{})
-		if each == nil || v.Format == Hex {
-			return nil, false
-		}
+		v := Open(each, view)
 		text := v.Text()
 		if indented {
 			text = cmp.Or(v.Indented(), text)
@@ -42,6 +45,24 @@ func TakeBack(name string, before, after, present []byte) (data []byte, ok bool)
 		return nil, false
 	}
 	return result.Data, true
+}
+
+// commonView returns a view in which lines keep their bytes when they move between values. It reports false if a
+// value is not text, or if they differ in their character set.
+func commonView(values ...[]byte) (view View, ok bool) {
+	hasUTF8 := false
+	for _, data := range values {
+		v := Open(data, View{})
+		if data == nil || v.Format == Hex {
+			return view, false
+		}
+		if v.Charset != UTF8 {
+			view.Charset = Latin1 // it maps every byte, so the real character set does not matter
+		} else if slices.ContainsFunc(v.plain, func(b byte) bool { return b >= utf8.RuneSelf }) {
+			hasUTF8 = true
+		}
+	}
+	return view, !hasUTF8 || view.Charset == ""
 }
 
 // mergeAlone merges with nobody to ask. It reports false if there is a conflict.

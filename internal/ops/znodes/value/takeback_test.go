@@ -17,3 +17,18 @@ func TestTakeBackRepeatsNoKey(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeBackKeepsTheCharacterSet(t *testing.T) {
+	const conflict = ""
+	for _, c := range []struct{ name, before, after, present, want string }{
+		{"Latin-1", "n=M\xfcller\na=1\nb=1", "a=1\nb=1", "a=1\nb=2", "n=M\xfcller\na=1\nb=2"},
+		{"GBK", "n=" + gbkHello + "\na=1\nb=1", "a=1\nb=1", "a=1\nb=2", "n=" + gbkHello + "\na=1\nb=2"},
+		{"UTF-8", "n=Müller\na=1\nb=1", "a=1\nb=1", "a=1\nb=2", "n=Müller\na=1\nb=2"},
+		{"a mixture", "n=M\xfcller\na=1\nb=1", "a=1\nb=1", "a=1\nb=Köln", conflict},
+	} {
+		got, _ := TakeBack("app", []byte(c.before), []byte(c.after), []byte(c.present))
+		if string(got) != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}

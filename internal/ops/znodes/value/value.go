@@ -53,7 +53,7 @@ type Value struct {
 	View         // without empty fields
 	Data  []byte // as the server has it; nil is null
 	plain []byte // unpacked
-	note  string // why it is not unpacked
+	note  string // why it is not unpacked, or that its character set is in doubt
 }
 
 // Open reads data in a view. Data that it cannot unpack stays as it is, and gets a note.
@@ -75,6 +75,9 @@ func Open(data []byte, view View) *Value {
 	}
 	if v.Charset == "" {
 		v.Charset = guessCharset(v.plain)
+		if v.Charset == GBK {
+			v.note = strings.TrimSpace(v.note + " The value is not UTF-8, so it is shown as GBK. It may be Latin-1.")
+		}
 	}
 	if v.Format == "" {
 		v.Format = v.guessFormat()

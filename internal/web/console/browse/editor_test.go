@@ -142,3 +142,14 @@ func TestEveryWriteOfTheEditorIsChecked(t *testing.T) {
 		s.Do("POST", "/api/v1/history/restore", object{"path": "/a", "at": broken, "dryRun": true}).Want(http.StatusOK, warning)
 	})
 }
+
+func TestSaveGuessesNoCharacterSetForWesternLetters(t *testing.T) {
+	consoletest.OnAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		body := object{"path": "/n", "cZxid": s.Create("/n", "M\xfcller"), "dataVersion": 0, "text": "Jürgen"}
+		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusBadRequest, "name the charset")
+		body["view"] = object{"charset": "iso-8859-1"}
+		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusOK)
+		s.want("/n", "J\xfcrgen")
+	})
+}

@@ -6,7 +6,8 @@ import { draftKey, drafts } from '../frame/drafts.js';
 import { fill, h, refill } from '../lib/dom.js';
 import { bytes, sentence } from '../lib/format.js';
 import { code, withLineNumbers } from '../ui/code.js';
-import { button, card, checkbox, iconButton, segments, select } from '../ui/controls.js';
+import { button, card, checkbox, field, iconButton, segments, select } from '../ui/controls.js';
+import { openDialog } from '../ui/dialog.js';
 import { notice } from '../ui/states.js';
 import { copyText } from '../ui/toast.js';
 import { whatHappened } from './merge.js';
@@ -35,6 +36,8 @@ export function valueCard({ writable }, path, read) {
   let znode;
   /** @type {Draft | undefined} The one in the editor. */
   let editing;
+  /** The editor opens once the value has been read in the chosen character set. */
+  let editsNext = false;
 
   function draw() {
     const draft = writable ? drafts.get(key) : undefined;
@@ -73,9 +76,27 @@ export function valueCard({ writable }, path, read) {
   }
 
   function edit() {
+    if (znode?.value.view.charset === 'gbk' && znode.value.view.format !== 'hex' && !chosen.charset) {
+      askForCharset();
+      return;
+    }
     if (znode) drafts.set(key, { base: znode, chosen: { ...chosen }, text: textOf(znode), isNull: znode.value.null });
     draw();
     body.querySelector('textarea')?.focus();
+  }
+
+  // Most Latin-1 text is also valid GBK, and a wrong guess would save new characters as other bytes.
+  function askForCharset() {
+    const menu = select({ '': '', gbk: charsets.gbk, 'iso-8859-1': charsets['iso-8859-1'] }, '', { required: true });
+    const run = async () => {
+      Object.assign(chosen, { charset: menu.value });
+      editsNext = true;
+      read();
+    };
+    openDialog('Edit the value', {
+      content: field('Stored as', menu, 'The value is not UTF-8. Your changes will be saved in this character set.'),
+      action: { label: 'Edit', run },
+    });
   }
 
   function closeEditor() {
@@ -122,6 +143,9 @@ export function valueCard({ writable }, path, read) {
     show(latest) {
       znode = latest;
       draw();
+      if (!editsNext || latest?.value.view.charset !== chosen.charset) return;
+      editsNext = false;
+      edit();
     },
   };
 }
