@@ -95,6 +95,24 @@ export const tests = {
     await tab.page.unrouteAll();
   },
 
+  async 'the doctor looks again when other members are down, though as many are ready'(tab, { kind }) {
+    if (kind === 'apache') return;
+    let running = 3;
+    const figures = { lag: null, znodes: null, connections: null };
+    await tab.page.route('**/api/v1/ensemble?*', (route) => {
+      const members = [1, 2, 3].map((i) => ({ address: `zk${i}:2181`, state: i === running ? 'not-ready' : 'down', ...figures }));
+      return route.fulfill({ json: { time: new Date(), members, notes: [] } });
+    });
+    await tab.page.route('**/api/v1/doctor?*', (route) => {
+      const findings = [{ level: 'error', check: 'quorum', problem: `only server ${running} responds`, advice: '' }];
+      return route.fulfill({ json: { time: new Date(), servers: [], findings, unchecked: [] } });
+    });
+    await tab.visit('ensemble');
+    await tab.shows(tab.main, '0 of 3 ready', 'server 3 responds');
+    running = 1;
+    await tab.shows(tab.card('Doctor'), 'server 1 responds');
+  },
+
   async 'members behind a load balancer are unknown, which is not full health'(tab, { kind }) {
     if (kind === 'apache') return;
     const ports = await Promise.all([1, 2, 3].map(() => Promise.all([freePort(), freePort(), freePort()])));

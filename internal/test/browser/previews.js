@@ -191,6 +191,18 @@ export const tests = {
     await cli('deleteall', '/held');
   },
 
+  async 'an empty page of History leads to older changes'(tab, { address }) {
+    await put(address, { '/buried': '' });
+    // In place of 50,000 changes that have become unreadable.
+    await tab.page.route((url) => url.pathname.endsWith('/v1/history') && !url.searchParams.get('until'),
+      (route) => route.fulfill({ json: { changes: [], warnings: [], older: 'now' } }));
+    await tab.visit('history/buried');
+    await tab.shows(tab.card('Changes'), 'The result is incomplete');
+    await tab.glance('history-incomplete');
+    await tab.press('Show older changes');
+    await tab.shows(tab.card('Changes'), 'created');
+  },
+
   async 'Load below a chroot says what its tables cover'(tab, { address }) {
     const other = await startConsole(await freePort(), '--server', `${address}/solr`);
     await tab.open(other.link);
