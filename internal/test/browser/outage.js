@@ -34,6 +34,19 @@ export const tests = {
     await Promise.all([other, server].map((program) => program.stop()));
   },
 
+  async 'the ACL panel says if it cannot see acl.subtrees'(tab, { kind }) {
+    if (kind === 'apache') return;
+    const server = await standalone('paddock', 'acl.subtrees=/*');
+    await put(server.address, { '/shop/orders': '42' });
+    const other = await startConsole(await freePort(), '--server', server.address);
+    await tab.open(other.link);
+    await tab.visit('tree/shop/orders');
+    await tab.shows(tab.card('ACL'), 'world:anyone', 'The console cannot tell');
+    await tab.glance('listed-unknown');
+    await tab.page.goto('about:blank');
+    await Promise.all([other, server].map((program) => program.stop()));
+  },
+
   async 'a refused hand-over says that * is not enough'(tab, { kind }) {
     if (kind === 'apache') return;
     tab.expectFailure(409);
