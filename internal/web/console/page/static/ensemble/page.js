@@ -68,7 +68,7 @@ export function open({ signal, writable }) {
       })));
     }
     board.hidden = false;
-    handOver.hidden = !writable || members.length < 2 || !members.some(({ paddock }) => paddock);
+    handOver.hidden = !writable || members.length < 2 || !members.some(({ paddock, mode }) => paddock && mode);
     const health = healthOf(members);
     const lacksWords = notes.some(asksForWord) || (lackedWords && ['warning', 'bad'].includes(health.tone)); // a member that restarts asks for nothing
     const states = members.map(({ address, state, mode }) => `${address} ${state} ${mode}`).join();
