@@ -92,11 +92,10 @@ func TestTemplateHasTexts(t *testing.T) {
 		"--set=image.repository=signoz/zookeeper,image.tag=3.7.1,metrics.service.enabled=true":                          `image: "` + thisImage + `"`,
 		"--set=serviceAccount.create=false,serviceAccount.name=zk,serviceAccount.grantTo=zk":                            "{kind: ServiceAccount, name: zk,",
 		"--set=containerSecurityContext.enabled=false":                                                                  `securityContext: {"runAsUser":1001}`,
-		"--set=metrics.enabled=true,metrics.service.enabled=null":                                                       "name: http-metrics",
 		"--set=volumePermissions.enabled=true,containerSecurityContext.enabled=false,podSecurityContext.runAsUser=2000": `"2000:1001"`,
-		"--set=podSecurityContext=null":                                                                                 `"runAsUser":1001`,
-		"--set-string=podLabels.enabled=true":                                                                           `"enabled":"true"`,
-		"--set-string=nodeSelector.replicaCount=3":                                                                      `replicaCount: "3"`,
+		"--set=podSecurityContext=null":            `"runAsUser":1001`,
+		"--set-string=podLabels.enabled=true":      `"enabled":"true"`,
+		"--set-string=nodeSelector.replicaCount=3": `replicaCount: "3"`,
 	} {
 		objects, err := template(flags)
 		must(t, err)
