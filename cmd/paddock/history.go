@@ -17,6 +17,7 @@ import (
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/target"
+	"paddock/internal/sys/display"
 	"paddock/zk"
 )
 
@@ -130,7 +131,7 @@ func (opt *pastFlags) get(ctx context.Context, files *past.Files, out *output.Re
 		return out.ZnodeAt(at, z)
 	}
 	if terminal.Is(os.Stdout) {
-		z.Data = []byte(terminal.Escape(string(z.Data)))
+		z.Data = []byte(display.Escape(string(z.Data)))
 	}
 	if !opt.raw {
 		z.Data = append(z.Data, '\n')

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"paddock/internal/sys/display"
 )
 
 // Problem is one setting that is refused. It prints as
@@ -70,17 +72,12 @@ func (o Origin) String() string {
 	return o.File
 }
 
-// printable truncates s and replaces control characters, so that it fits on one line of the log.
+// printable truncates s and escapes control characters, so that it fits on one line of the log.
 func printable(s string) string {
 	const most = 200
 	ellipsis := ""
 	if len(s) > most {
 		s, ellipsis = s[:most], "..."
 	}
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return '?'
-		}
-		return r
-	}, strings.ToValidUTF8(s, "?")) + ellipsis
+	return display.EscapeLine(s) + ellipsis
 }

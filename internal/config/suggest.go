@@ -31,7 +31,7 @@ func suggest(key string) string {
 		}
 		keys = append(keys, r.key)
 	}
-	return Nearest(key, keys)
+	return typo.Misspelled(key, keys)
 }
 
 // Supports reports whether a key is known and has an effect.
@@ -48,18 +48,6 @@ func KeyLike(name string) string {
 		}
 	}
 	return ""
-}
-
-// Nearest returns the one of names that word most likely stands for, or "".
-func Nearest(word string, names []string) string {
-	best, bestDist := "", 3 // up to two typos
-	for _, name := range names {
-		// Short names are close to everything.
-		if d := typo.Distance(strings.ToLower(word), strings.ToLower(name)); d < bestDist && d*4 < len(word) {
-			best, bestDist = name, d
-		}
-	}
-	return best
 }
 
 // option returns the JVM flag that sets a key of this row.

@@ -12,9 +12,9 @@ import (
 	"text/tabwriter"
 	"unicode"
 
-	"paddock/internal/cli/terminal"
 	"paddock/internal/config"
 	"paddock/internal/ops/probe/control"
+	"paddock/internal/sys/display"
 )
 
 // Control writes the results of package control.
@@ -27,7 +27,7 @@ func (c Control) line(value any, format string, args ...any) error {
 	if c.JSON {
 		return json.NewEncoder(jsonWriter{c.To}).Encode(value)
 	}
-	_, err := fmt.Fprintln(c.To, terminal.Escape(fmt.Sprintf(format, args...)))
+	_, err := fmt.Fprintln(c.To, display.Escape(fmt.Sprintf(format, args...)))
 	return err
 }
 

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
@@ -24,7 +23,7 @@ func Doctor(w io.Writer, r *doctor.Report, asJSON bool) error {
 	}
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(format string, args ...any) {
-		fmt.Fprintln(out, strings.Map(printable, fmt.Sprintf(format, args...)))
+		fmt.Fprintln(out, Printable(fmt.Sprintf(format, args...)))
 	}
 	for _, s := range r.Servers {
 		line("examined %s: %s", s.Name, s.State)
@@ -101,12 +100,4 @@ func byReason(all []doctor.Unchecked) (texts []string) {
 		texts = append(texts, fmt.Sprintf("[%s] %s: %s", strings.Join(names, ", "), strings.Join(slices.Compact(servers[reason]), ", "), reason))
 	}
 	return texts
-}
-
-// printable keeps text from servers and file names from controlling the terminal.
-func printable(r rune) rune {
-	if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
-		return ' '
-	}
-	return r
 }

@@ -10,10 +10,10 @@ import (
 	"log/slog"
 	"time"
 
-	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/progress"
 	"paddock/internal/security/acl"
+	"paddock/internal/sys/display"
 	"paddock/proto"
 )
 
@@ -49,7 +49,7 @@ func NewRecords(w io.Writer, json bool) *Records {
 type jsonWriter struct{ w io.Writer }
 
 func (j jsonWriter) Write(line []byte) (int, error) {
-	if _, err := io.WriteString(j.w, terminal.EscapeJSON(string(line))); err != nil {
+	if _, err := io.WriteString(j.w, display.EscapeJSON(string(line))); err != nil {
 		return 0, err
 	}
 	return len(line), nil

@@ -9,10 +9,10 @@ import (
 	"paddock/internal/ops/probe/words"
 )
 
-func TestStatusReplacesControlCharacters(t *testing.T) {
+func TestStatusEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
 	err := Status(&out, []words.Status{{Addr: "a:1", State: words.NotReady, Mode: "x\ay", Reason: "a\x1b[2J\rb"}}, false)
-	if want := "a:1  not-ready  x y  -  a [2J b\n"; err != nil || out.String() != want {
+	if want := `a:1  not-ready  x\ay  -  a\x1b[2J\rb` + "\n"; err != nil || out.String() != want {
 		t.Errorf("got %q, %v; want %q", &out, err, want)
 	}
 }
@@ -70,11 +70,11 @@ a:1      not-ready  -     -     -   -        -
 		{"warning and control characters", notReady("a\x1b[2J. b\rc", "disk\afull"), `
 ADDRESS  STATE      MODE  ZXID  ID  PRODUCT  VERSION
 a:1      not-ready  -     -     -   -        -
-  a [2J
+  a\x1b[2J
 
 a:1:
-  b c
-  Warning: disk full
+  b\rc
+  Warning: disk\afull
 `},
 		{"long address with a warning", []words.Status{
 			{Addr: "zk-0.zk.default.svc:2181", State: words.Ready, Warning: "the repair failed. Free some space"},

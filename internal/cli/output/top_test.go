@@ -157,7 +157,7 @@ func TestTopSumsServers(t *testing.T) {
 		}
 		servers = append(servers, map[string]string{"srvr": paddockSrvr, "tops": string(tops)})
 	}
-	shows(t, polled(t, answering(t, servers...), 0), "4k 2 9 0 1M 0 3 7 /a", `~10 0 0 0 0 0 0 0 "/b\x1b[2J"`)
+	shows(t, polled(t, answering(t, servers...), 0), "4k 2 9 0 1M 0 3 7 /a", `~10 0 0 0 0 0 0 0 /b\x1b[2J`)
 }
 
 func TestTopFitsASmallScreen(t *testing.T) {

@@ -9,11 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"paddock/internal/observe/usage"
 	"paddock/internal/ops/probe/top"
+	"paddock/internal/sys/display"
 )
 
 // The name comes last, so that a long one moves no column.
@@ -51,7 +50,7 @@ func topTables(f top.Frame, width int) []string {
 	for _, s := range f.Servers {
 		lines = append(lines, topLine(s.Row, s.Name+" "+s.Mode))
 		if note := cmp.Or(s.Failure, s.Note); note != "" {
-			notes = append(notes, quoteUnprintable(s.Name+": "+note))
+			notes = append(notes, display.EscapeLine(s.Name+": "+note))
 		}
 	}
 	lines = append(lines, notes...)
@@ -90,7 +89,7 @@ func ruleTable(f top.Frame) (lines []string) {
 			name += " on " + r.Server
 		}
 		lines = append(lines, fmt.Sprintf(columns, figure(r.Requests), figure(r.Writes), figure(r.Bytes), figure(r.Held),
-			figure(r.Connections), figure(r.Refused), quoteUnprintable(name)))
+			figure(r.Connections), figure(r.Refused), display.EscapeLine(name)))
 	}
 	return lines
 }
@@ -103,15 +102,15 @@ func memoryTable(holders []usage.Holder) (lines []string) {
 	}
 	for _, h := range holders {
 		percent := usage.Value(math.Floor(float64(h.Percent)))
-		name := quoteUnprintable(h.String())
+		name := display.EscapeLine(h.String())
 		if len(h.Refusing) > 0 {
-			name += ": growth is refused for " + quoteUnprintable(strings.Join(h.Refusing, ", "))
+			name += ": growth is refused for " + display.EscapeLine(strings.Join(h.Refusing, ", "))
 		}
 		if h.Grown > 0 {
 			name += ": grown by " + figure(usage.Value(h.Grown))
 		}
 		if h.GrownAt != "" && h.GrownAt != h.Name {
-			name += " in " + quoteUnprintable(h.GrownAt)
+			name += " in " + display.EscapeLine(h.GrownAt)
 		}
 		lines = append(lines, fmt.Sprintf(columns, figure(usage.Value(h.Bytes)), figure(percent), name))
 	}
@@ -131,7 +130,7 @@ func topLine(r usage.Row, name string) string {
 		r.MeanMs, r.MaxMs = usage.Unknown, usage.Unknown
 	}
 	return fmt.Sprintf(topColumns, rate, figure(r.MeanMs), figure(r.MaxMs), figure(r.In), figure(r.Out), figure(r.Events),
-		figure(r.Watches), figure(r.Ephemerals)) + quoteUnprintable(strings.TrimSpace(name))
+		figure(r.Watches), figure(r.Ephemerals)) + display.EscapeLine(strings.TrimSpace(name))
 }
 
 // figure formats a figure in at most five characters.
@@ -153,12 +152,4 @@ func elidePath(path string, width int) string {
 		return path
 	}
 	return string(r[:width/2]) + "…" + string(r[len(r)-(width-1)/2:])
-}
-
-// quoteUnprintable quotes text that could control a terminal. Any client can choose a path.
-func quoteUnprintable(text string) string {
-	if !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return strconv.Quote(text)
-	}
-	return text
 }

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/znodes/znode"
+	"paddock/internal/sys/display"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -45,7 +45,7 @@ func writeJSON(w io.Writer, v any) error {
 	if err := enc.Encode(v); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, terminal.EscapeJSON(text.String()))
+	_, err := io.WriteString(w, display.EscapeJSON(text.String()))
 	return err
 }
 

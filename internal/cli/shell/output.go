@@ -12,6 +12,7 @@ import (
 	"paddock/internal/cli/terminal"
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/sys/display"
 	"paddock/zk"
 )
 
@@ -59,7 +60,7 @@ func (o *output) safe(text string) string {
 	if !o.terminal {
 		return text
 	}
-	return terminal.Escape(text)
+	return display.Escape(text)
 }
 
 // progress returns the display for a long command. With --json, stderr has only JSON.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
+	"paddock/internal/config/shellenv"
 	"paddock/internal/sys/userdir"
 )
 
@@ -150,6 +151,7 @@ func terminate(ctx context.Context, pid int) error {
 
 // PrintCommand prints a line of shell that runs the server as Start does.
 func (in *Instance) PrintCommand(program string) {
+	quote := shellenv.QuoteAlways
 	for _, name := range []string{"PADDOCK_SOURCED_DIR", "ZOO_DATADIR_AUTOCREATE_DISABLE", "JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS"} {
 		if value := os.Getenv(name); value != "" {
 			fmt.Fprintf(in.out, "%s=%s ", name, quote(value))
@@ -157,8 +159,6 @@ func (in *Instance) PrintCommand(program string) {
 	}
 	in.say("%s server %s >> %s 2>&1 < /dev/null", quote(program), quote(in.file), quote(in.outFile()))
 }
-
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // readPID returns 0 if the pid file holds no process id. It never returns a negative
 // number, which would name a group of processes.

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paddock/internal/cli/terminal"
+	"paddock/internal/sys/display"
 )
 
 // A Tool stands for one script.
@@ -73,7 +74,7 @@ type console struct {
 func (c *console) printf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if c.onTerminal {
-		text = terminal.Escape(text)
+		text = display.Escape(text)
 	}
 	c.out.WriteString(text)
 }

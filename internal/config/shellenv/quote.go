@@ -14,5 +14,8 @@ func Quote(arg string) string {
 	if plainArgument.MatchString(arg) {
 		return arg
 	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+	return QuoteAlways(arg)
 }
+
+// QuoteAlways puts arg in single quotes, for output whose form must not depend on the value.
+func QuoteAlways(arg string) string { return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'" }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package typo finds the name that a person has probably meant. It serves hints only: no caller acts on a guess.
+// Package typo finds the name that a person has probably meant. No caller uses a guess in place of the name.
 package typo
 
 import "strings"
@@ -8,13 +8,30 @@ import "strings"
 // Nearest returns the command or flag among names that word most likely stands for, or "".
 // Case, hyphens and underscores do not count. The first of equally near names wins.
 func Nearest(word string, names []string) string {
-	best, least := "", unlike
+	return best(names, func(name string) int { return difference(letters(word), letters(name)) })
+}
+
+// Misspelled is a stricter Nearest for settings, where a match can stop a server from starting.
+// It accepts no abbreviation, and at most two typos, which must be less than a quarter of the word.
+func Misspelled(word string, names []string) string {
+	return best(names, func(name string) int {
+		typos := distance(strings.ToLower(word), strings.ToLower(name))
+		if typos > 2 || typos*4 >= len(word) {
+			return unlike
+		}
+		return typos
+	})
+}
+
+// best returns the first name with the least difference, or "" if all are unlike.
+func best(names []string, differenceOf func(name string) int) string {
+	nearest, least := "", unlike
 	for _, name := range names {
-		if d := difference(letters(word), letters(name)); d < least {
-			best, least = name, d
+		if d := differenceOf(name); d < least {
+			nearest, least = name, d
 		}
 	}
-	return best
+	return nearest
 }
 
 var separators = strings.NewReplacer("-", "", "_", "")
@@ -33,7 +50,7 @@ const (
 
 // difference allows a short word fewer typos, because it is close to everything.
 func difference(word, name string) int {
-	typos := Distance(word, name)
+	typos := distance(word, name)
 	switch {
 	case typos == 0:
 		return same
@@ -61,8 +78,8 @@ func isSwapped(word, name string) bool {
 	return false
 }
 
-// Distance counts the insertions, deletions and replacements that turn a into b.
-func Distance(a, b string) int {
+// distance counts the insertions, deletions and replacements that turn a into b.
+func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -19,3 +19,15 @@ func TestNearest(t *testing.T) {
 		}
 	}
 }
+
+func TestMisspelled(t *testing.T) {
+	names := []string{"tickTime", "acl.subtrees", "ocsp"}
+	for word, want := range map[string]string{
+		"TICKTIME": "tickTime", "tickTme": "tickTime", "acl.subtre": "acl.subtrees",
+		"tikTme": "", "acl.sub": "", "acl.subtrees.extra": "", "ocs": "",
+	} {
+		if got := Misspelled(word, names); got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 
 	"paddock/internal/security/certs"
 	"paddock/internal/security/tlsconf"
+	"paddock/internal/sys/display"
 )
 
 const (
@@ -141,6 +142,7 @@ func (e *exam) checkEnd(s *server, expired, advice, what string, end time.Time) 
 	case left <= 0:
 		e.find(expired, "certificates", s, "%s expired on %s", what, date).adviseAs(certificateExpired, advice)
 	case left < expiryWarning:
-		e.find(warning, "certificates", s, "%s expires in %s, on %s", what, count(int(left/day), "day"), date).advise(advice)
+		e.find(warning, "certificates", s, "%s expires in %s, on %s",
+			what, display.Count(int(left/day), "day"), date).advise(advice)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"paddock/internal/config/shellenv"
 	"paddock/internal/data/lineage"
 )
 
@@ -17,7 +18,7 @@ var commandWithPlaceholder = regexp.MustCompile(`"paddock [^"]* ` + regexp.Quote
 func (e *exam) fillInConfigFiles() {
 	if s := e.localContainer(); s != nil {
 		for i, f := range e.report.Findings {
-			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice, shellQuote(s.name))
+			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice, shellenv.Quote(s.name))
 		}
 	}
 	for _, s := range e.servers {
@@ -45,6 +46,6 @@ func (s *server) withConfigFile(advice string) string {
 		return advice
 	}
 	return commandWithPlaceholder.ReplaceAllStringFunc(advice, func(command string) string {
-		return strings.TrimSuffix(command, lineage.UsualConfig) + shellQuote(s.name)
+		return strings.TrimSuffix(command, lineage.UsualConfig) + shellenv.Quote(s.name)
 	})
 }

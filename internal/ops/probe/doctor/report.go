@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paddock/internal/consensus/diag"
+	"paddock/internal/sys/display"
 )
 
 // A Report is the result of Examine.
@@ -85,7 +86,7 @@ func (r *Report) Summary() string {
 	for _, f := range r.Findings {
 		levels[f.Level]++
 	}
-	return count(levels[failure], "error") + ", " + count(levels[warning], "warning")
+	return display.Count(levels[failure], "error") + ", " + display.Count(levels[warning], "warning")
 }
 
 // find reports a finding. The caller adds the advice.
@@ -139,11 +140,4 @@ func (f Finding) rank() int {
 		return len(Checks)
 	}
 	return slices.Index(Checks, f.Check)
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"paddock/internal/sys/display"
 )
 
 // A Trial has the answers for a paddock that observes Apache's servers (docs/start/trial.md).
@@ -37,7 +39,7 @@ func (t *Trial) Answers() []string {
 	if t.DataBytes < 1<<20 {
 		size = fmt.Sprintf("%d KiB", (t.DataBytes+1023)>>10)
 	}
-	memory := fmt.Sprintf("%s take %s of memory", count(t.Znodes, "znode"), size)
+	memory := fmt.Sprintf("%s take %s of memory", display.Count(t.Znodes, "znode"), size)
 	switch {
 	case t.DataBytes == 0:
 		memory = "the memory is unknown without mntr"

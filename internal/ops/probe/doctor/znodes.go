@@ -12,6 +12,7 @@ import (
 
 	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/sys/display"
 	"paddock/zk"
 )
 
@@ -30,7 +31,7 @@ func (e *exam) compareZnodes(trial, voter *server) {
 	case closed > 0:
 		e.unchecked(voter, fmt.Sprintf("ACLs prevent the doctor from reading %s and any descendants; "+
 			"all other znodes match those on %s",
-			count(closed, "znode"), trial), "digests")
+			display.Count(closed, "znode"), trial), "digests")
 	default:
 		trial.compared, voter.compared = true, true
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paddock/internal/ops/znodes/subtree"
+	"paddock/internal/sys/display"
 	"paddock/internal/web/console/api"
 )
 
@@ -62,9 +63,9 @@ func deleteSubtree(r request, b *deletion) error {
 		return refusal(err)
 	}
 	defer plan.Close()
-	if p.Summary = ", with " + count(size, "byte"); ephemerals > 0 {
+	if p.Summary = ", with " + display.Count(size, "byte"); ephemerals > 0 {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("this deletes %s of running clients, which may lose their locks",
-			count(ephemerals, "ephemeral znode")))
+			display.Count(ephemerals, "ephemeral znode")))
 	}
 	return r.carryOut(p, b.consent, func() error {
 		return r.write(plan, "Start the deletion again to preview the remaining znodes.")

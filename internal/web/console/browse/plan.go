@@ -11,6 +11,7 @@ import (
 
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
+	"paddock/internal/sys/display"
 	"paddock/internal/web/console/api"
 	"paddock/zk"
 )
@@ -109,9 +110,9 @@ func (r request) carryOut(p *report, asked consent, write func() error) error {
 	var parts []string
 	for _, w := range actionWords {
 		if n := p.counts[w.action]; n > 0 && p.DryRun {
-			parts = append(parts, count(n, w.noun)+" to "+w.to)
+			parts = append(parts, display.Count(n, w.noun)+" to "+w.to)
 		} else if n > 0 {
-			parts = append(parts, count(n, w.noun)+" "+w.perfect)
+			parts = append(parts, display.Count(n, w.noun)+" "+w.perfect)
 		}
 	}
 	if parts == nil {

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/ops/znodes/znode"
+	"paddock/internal/sys/display"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
@@ -111,16 +112,10 @@ func factsOf(s zk.Stat) []fact {
 	}
 	rights := fact{Name: "ACL", Text: "as created"}
 	if s.Aversion > 0 {
-		rights.Text = "set " + count(int(s.Aversion), "time")
+		rights.Text = "set " + display.Count(int(s.Aversion), "time")
 	}
-	return []fact{lifetime, created, changed, {Name: "Size", Text: count(int(s.DataLength), "byte")}, children, rights}
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
+	size := fact{Name: "Size", Text: display.Count(int(s.DataLength), "byte")}
+	return []fact{lifetime, created, changed, size, children, rights}
 }
 
 type owner struct {

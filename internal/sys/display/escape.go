@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package terminal
+// Package display formats text for people. It keeps text from clients and files from controlling a terminal or a log.
+package display
 
 import (
 	"fmt"
@@ -15,6 +16,11 @@ import (
 func Escape(text string) string {
 	return replaceControls(text, func(char string) string { return strings.Trim(strconv.QuoteToASCII(char), `"`) })
 }
+
+var lineBreaks = strings.NewReplacer("\n", `\n`, "\t", `\t`)
+
+// EscapeLine is like Escape for a table cell or a log line, so it also escapes newlines and tabs.
+func EscapeLine(text string) string { return lineBreaks.Replace(Escape(text)) }
 
 // EscapeJSON is like Escape for encoded JSON, whose meaning it keeps. Go's encoders leave some of those characters.
 func EscapeJSON(text string) string {
