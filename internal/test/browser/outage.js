@@ -62,6 +62,38 @@ export const tests = {
     await Promise.all([other, ...servers].map((program) => program.stop()));
   },
 
+  async 'the next leader can be chosen, and a refusal has its reason'(tab, { kind }) {
+    if (kind === 'apache') return;
+    tab.expectFailure(409);
+    tab.expectFailure(503);
+    const servers = await ensemble('4lw.commands.whitelist=*');
+    const flags = ['--server', servers.map(({ address }) => address).join(), '--admin', servers.map(({ admin }) => admin).join()];
+    const other = await startConsole(await freePort(), ...flags);
+    await tab.open(other.link);
+    await tab.follow('Ensemble');
+    await tab.shows(tab.main, '3 of 3 ready');
+    const leader = tab.card('Members').getByRole('row').filter({ hasText: 'leader' });
+    const old = /#(\d)/.exec(await leader.innerText())?.[1];
+    const [chosen = '', stopped = ''] = ['1', '2', '3'].filter((id) => id !== old); // an election would prefer the higher ID
+    await tab.press('Transfer leadership');
+    assert.deepEqual((await tab.field('Next leader').innerText()).match(/(?<=#)\d/g), [chosen, stopped]);
+    await tab.field('Next leader').selectOption(chosen);
+    await tab.glance('hand-over-to');
+    await tab.confirm('Transfer');
+    await tab.shows(tab.card('Members'), new RegExp(`#${chosen}\\s+\\S+\\s+leader`));
+    await tab.shows(tab.main, '3 of 3 ready');
+
+    await tab.press('Transfer leadership');
+    await tab.field('Next leader').selectOption(stopped);
+    await servers[Number(stopped) - 1]?.stop();
+    await tab.press('Transfer');
+    await tab.shows(tab.dialog, `server ${stopped} is not connected`);
+    await tab.glance('hand-over-refused');
+    await tab.shows(leader, `#${chosen}`);
+    await tab.page.goto('about:blank');
+    await Promise.all([other, ...servers].map((program) => program.stop()));
+  },
+
   async 'the members stay listed once while one and then two servers are stopped'(tab, { kind }) {
     if (kind === 'apache') return;
     tab.expectFailure(503);

@@ -1148,8 +1148,10 @@ paths:
     post:
       operationId: handOverLeadership
       tags: [ensemble]
-      summary: Transfer leadership to the most advanced follower, as `paddock handover` does.
+      summary: Transfer leadership to the most advanced follower or a chosen one, as `paddock handover` does.
       description: The error 409 NoHandOver says why not, and what to switch on.
+      parameters:
+        - { name: to, in: query, description: "The id of the next leader. The console needs `--admin`, and passes the caller's digest credentials to the leader's admin server.", schema: { type: string } }
       responses:
         "200":
           description: Another member leads.
@@ -1683,6 +1685,7 @@ components:
       type: object
       required: [time, members, notes]
       properties:
+        admin: { type: boolean, description: The console was started with `--admin`. }
         time: { type: string, format: date-time }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         notes: { $ref: "#/components/schemas/Notes" }

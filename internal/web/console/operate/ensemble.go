@@ -5,7 +5,6 @@ package operate
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ type overview struct {
 	Time    time.Time `json:"time"`
 	Members []member  `json:"members"`
 	Notes   []string  `json:"notes"`
+	Admin   bool      `json:"admin"` // the console knows admin servers
 
 	roster roster
 }
@@ -46,7 +46,7 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 	if err != nil {
 		return overview{}, err
 	}
-	v := overview{Time: time.Now().UTC(), Notes: []string{}, roster: r}
+	v := overview{Time: time.Now().UTC(), Notes: []string{}, Admin: len(s.Admin) > 0, roster: r}
 	if r.note != "" {
 		v.Notes = append(v.Notes, r.note)
 	}
@@ -146,44 +146,4 @@ func (s *state) configFile() string {
 	}
 	file, _ := filepath.Abs(s.From)
 	return file
-}
-
-// handOverTime is longer than a leader tries.
-const handOverTime = 15 * time.Second
-
-func (o *Operator) handOver(c *api.Call) error {
-	s := o.of(c.Ensemble)
-	s.overview.forget()
-	v, err := s.overview.get(c.Context(), freshFigures, s.takeOverview)
-	if err != nil {
-		return err
-	}
-	refused := func(message string) *api.Error { return api.Errorf(http.StatusConflict, "NoHandOver", "%s", message) }
-	i := slices.IndexFunc(v.Members, func(m member) bool { return m.Mode == "leader" })
-	var addrs []string
-	for _, m := range v.Members {
-		if m.Mode == "leader" || i < 0 && m.State == words.NotReady { // with leaderServes=no, a leader is not ready
-			addrs = append(addrs, m.Addr)
-		}
-	}
-	switch {
-	case v.roster.isBalanced():
-		return refused(v.roster.note)
-	case addrs == nil:
-		return refused("none of the servers leads an ensemble")
-	case i >= 0 && !v.Members[i].Paddock:
-		return refused("the leader is Apache's server, which cannot transfer leadership").WithHint("Restart the leader, and the others elect a new one.")
-	}
-	client := s.Words()
-	client.Timeout = handOverTime
-	done, err := client.HandOver(c.Context(), addrs)
-	s.overview.forget()
-	if err != nil {
-		return refused(err.Error()) // it says what to switch on
-	}
-	c.Log.Warn("transferred leadership", "ensemble", s.Name, "leader", done.Leader, "by", c.Who)
-	return c.JSON(struct {
-		Leader int64  `json:"leader,string"`
-		Answer string `json:"answer"`
-	}{done.Leader, done.Answer})
 }

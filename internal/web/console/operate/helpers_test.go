@@ -52,16 +52,22 @@ func create(t *testing.T, c *zk.Client, path, data string, acl []zk.ACL) {
 	must(t, err)
 }
 
-// withAdmin starts the admin server of s, and a console that knows it.
-func withAdmin(t *testing.T, s *servertest.Server, opt console.Options) *consoletest.Client {
+// startAdmin starts the admin server of s, and returns its URL.
+func startAdmin(t *testing.T, s *servertest.Server) string {
 	t.Helper()
 	cfg, err := config.Load(config.Source{File: s.ConfigFile()})
 	must(t, err)
 	admin, err := adminhttp.StartOn(testnet.ListenFunc(t), s.Local(), cfg, slog.New(slog.NewTextHandler(&s.Log, nil)), new(slog.LevelVar))
 	must(t, err)
 	t.Cleanup(admin.Close)
+	return admin.URL()
+}
+
+// withAdmin starts the admin server of s, and a console that knows it.
+func withAdmin(t *testing.T, s *servertest.Server, opt console.Options) *consoletest.Client {
+	t.Helper()
 	e := consoletest.Ensemble(t, "default", s.Addr())
-	e.Admin, opt.Ensembles = []string{admin.URL()}, []*api.Ensemble{e}
+	e.Admin, opt.Ensembles = []string{startAdmin(t, s)}, []*api.Ensemble{e}
 	return consoletest.Start(t, opt)
 }
 

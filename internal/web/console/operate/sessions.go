@@ -89,28 +89,33 @@ func checkHolder(c *api.Call, id proto.SessionID) error {
 	return nil
 }
 
-// askAdmin offers the admin server the caller's digests, one at a time. It never claims the
+// askAdmin runs an admin command about a session.
+func askAdmin(c *api.Call, end func(control.Admin, context.Context, proto.SessionID) (control.Ended, error),
+	id proto.SessionID) (control.Ended, error) {
+	ended, err := withDigests(c, func(a control.Admin) (control.Ended, error) { return end(a, c.Context(), id) })
+	if err != nil {
+		return ended, adminError(err)
+	}
+	return ended, nil
+}
+
+// withDigests offers the admin server the caller's digests, one at a time. It never claims the
 // console's address or certificate, which may be an operator's. Without digests it claims one that no
 // ACL has, which any client could send too. An open ensemble takes it.
-func askAdmin(c *api.Call, end func(control.Admin, context.Context, proto.SessionID) (control.Ended, error),
-	id proto.SessionID) (ended control.Ended, err error) {
+func withDigests[T any](c *api.Call, ask func(control.Admin) (T, error)) (result T, err error) {
 	digests := c.Digests()
 	slices.Reverse(digests)
 	if len(digests) == 0 {
 		digests = []string{"console:" + rand.Text()}
 	}
 	for _, digest := range digests {
-		admin := control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest,
-			TLS: c.Ensemble.Login.TLS(), Dial: c.Ensemble.Login.NetDial()}
-		ended, err = end(admin, c.Context(), id)
-		if err == nil {
-			return ended, nil
-		}
+		result, err = ask(control.Admin{Servers: c.Ensemble.Admin, Authorization: "digest " + digest,
+			TLS: c.Ensemble.Login.TLS(), Dial: c.Ensemble.Login.NetDial()})
 		if !control.Unauthorized(err) {
 			break
 		}
 	}
-	return ended, adminError(err)
+	return result, err
 }
 
 func adminError(err error) error {

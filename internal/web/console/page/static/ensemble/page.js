@@ -3,17 +3,15 @@
 // The Ensemble page: the members, their charts, and the hand-over.
 
 import { call } from '../api/client.js';
-import { describe } from '../api/failure.js';
 import { healthOf } from '../frame/health.js';
 import { h } from '../lib/dom.js';
 import { count, sentence } from '../lib/format.js';
 import { Chart } from '../ui/chart.js';
 import { badge, button, card, segments, table } from '../ui/controls.js';
-import { openDialog } from '../ui/dialog.js';
 import { live } from '../ui/live.js';
-import { toast } from '../ui/toast.js';
-import { asksForWord, notices, whitelistNotice } from '../ui/whitelist.js';
+import { asksForWord, notices } from '../ui/whitelist.js';
 import { doctorCard } from './doctor.js';
+import { confirmHandOver } from './handover.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Context, View } from '../frame/pages.js' */
@@ -44,7 +42,9 @@ export function open({ signal, writable }) {
   });
   const board = h('div', { class: 'charts', hidden: true }, charts.map(({ chart }) => chart.element));
   const verdict = h('span');
-  const handOver = button('Transfer leadership', () => confirmHandOver(again), { icon: 'leader' });
+  /** @type {Schemas['Ensemble'] | undefined} */
+  let overview;
+  const handOver = button('Transfer leadership', () => overview && confirmHandOver(overview, again), { icon: 'leader' });
   const body = h('div', { class: 'stack' });
   /** @type {Schemas['ChartPoint'][]} */
   let points = [];
@@ -56,7 +56,8 @@ export function open({ signal, writable }) {
   handOver.hidden = true;
 
   const again = live(body, signal, 1000, async (visible) => {
-    const { time, members, notes } = await call('get', '/api/v1/ensemble', { signal: visible });
+    overview = await call('get', '/api/v1/ensemble', { signal: visible });
+    const { time, members, notes } = overview;
     const news = await call('get', '/api/v1/ensemble/points', { query: { after: points.at(-1)?.time }, signal: visible });
     const within = (/** @type {number} */ ms) => (/** @type {{time: string}} */ point) => Date.parse(time) - Date.parse(point.time) <= ms;
     points = [...points, ...news.points].filter(within(hour));
@@ -115,24 +116,4 @@ function memberTable(members) {
 function cause(reason) {
   const [clause = reason] = /^(?:\([^)]*\)|(?![;.] ).)+/.exec(reason) ?? [];
   return h('div', { class: 'muted', title: reason }, sentence(clause));
-}
-
-/** @param {() => void} changed */
-function confirmHandOver(changed) {
-  /** @param {AbortSignal} signal */
-  async function run(signal) {
-    try {
-      const { leader } = await call('post', '/api/v1/handover');
-      toast(`Server ${leader} is now the leader.`);
-      return changed();
-    } catch (error) {
-      if (!asksForWord(describe(error).text)) throw error;
-      return { content: await whitelistNotice(signal), replaces: true };
-    }
-  }
-
-  openDialog('Transfer leadership', {
-    content: h('p', {}, 'The most up-to-date follower becomes the leader. Writes pause briefly. Sessions and ephemeral znodes are kept.'),
-    action: { label: 'Transfer', run },
-  });
 }
