@@ -3,6 +3,7 @@
 package operate
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -84,7 +85,9 @@ func handToChosen(c *api.Call) (handed, error) {
 		return handed{}, noHandOver("the console knows no admin server of the ensemble " + c.Ensemble.Name).
 			WithHint("To choose the next leader, start the console with --admin and every voter's admin server.")
 	}
-	done, err := withDigests(c, func(a control.Admin) (control.Handed, error) { return a.HandOver(c.Context(), to) })
+	done, err := withDigests(c, func(a control.Admin) (control.Handed, error) {
+		return onlyLeader(c.Context(), a).HandOver(c.Context(), to)
+	})
 	refusal, refused := errors.AsType[*control.Refusal](err)
 	switch {
 	case refused && refusal.Status == http.StatusConflict:
@@ -95,4 +98,20 @@ func handToChosen(c *api.Call) (handed, error) {
 		return handed{}, adminError(err)
 	}
 	return handed{done.Leader, fmt.Sprintf("server %d (%s) leads epoch %d", done.Leader, done.Host, done.Epoch)}, nil
+}
+
+// onlyLeader narrows a to the leader's admin server, so that the other servers' errors do not bury its reason.
+// If it finds none, it leaves the diagnosis to the next command.
+func onlyLeader(ctx context.Context, a control.Admin) control.Admin {
+	leader, err := a.Followers(ctx)
+	if err != nil {
+		return a
+	}
+	urls, _ := a.URLs() // Followers has checked them
+	for _, u := range urls {
+		if u.Host == leader.Server {
+			a.Servers = []string{u.String()}
+		}
+	}
+	return a
 }

@@ -4,6 +4,7 @@ package operate_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"paddock/internal/test/consoletest"
@@ -30,7 +31,10 @@ func TestHandOverToAChosenMember(t *testing.T) {
 		c.Do("POST", route+"1", nil).Want(http.StatusOK, `"leader":"1"`)
 		e.Leader()
 		c.Do("POST", route, nil).Want(http.StatusBadRequest, "server ID")
-		c.Do("POST", route+"9", nil).Want(http.StatusConflict, "NoHandOver", "server 9 is not a member")
+		refused := c.Do("POST", route+"9", nil).Want(http.StatusConflict, "NoHandOver", "server 9 is not a member")
+		if strings.Contains(refused.Body, "does not lead") {
+			t.Errorf("the followers' errors bury the reason: %s", refused.Body)
+		}
 
 		// With a closed znode, only those who may read all znodes are operators.
 		closed := []zk.ACL{{Scheme: "ip", ID: "192.0.2.1", Perms: zk.PermAll}}
