@@ -21,16 +21,16 @@ const answerTime = 15 * time.Second
 
 // first asks the servers in turn until one succeeds, and returns its address. It stops at an answer
 // that the others would repeat, and if the outcome is unknown.
-func (a Admin) first(ctx context.Context, ask func(context.Context, *url.URL) error) (server string, err error) {
+func (a Admin) first(ctx context.Context,
+	ask func(context.Context, Admin, *url.URL) error) (server string, err error) {
 	urls, err := a.URLs()
 	if err != nil {
 		return "", err
 	}
 	var failures Failures
 	for _, u := range urls {
-		limited, cancel := context.WithTimeout(ctx, answerTime)
-		err := ask(limited, u)
-		if cancel(); err == nil {
+		err := a.within(ctx, u, answerTime, ask)
+		if err == nil {
 			return u.Host, nil
 		}
 		r, refused := errors.AsType[*Refusal](err)
@@ -63,7 +63,7 @@ type Ended struct {
 
 // EndSession ends a session, and returns when one member has deleted its ephemeral znodes.
 func (a Admin) EndSession(ctx context.Context, id proto.SessionID) (e Ended, err error) {
-	e.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+	e.Server, err = a.first(ctx, func(ctx context.Context, a Admin, u *url.URL) error {
 		return a.post(ctx, u, "end_session", map[string]string{"session": id.String()}, &e)
 	})
 	return e, err
@@ -72,7 +72,7 @@ func (a Admin) EndSession(ctx context.Context, id proto.SessionID) (e Ended, err
 // WouldEnd is the dry run of EndSession.
 func (a Admin) WouldEnd(ctx context.Context, id proto.SessionID) (e Ended, err error) {
 	e.DryRun = true
-	e.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+	e.Server, err = a.first(ctx, func(ctx context.Context, a Admin, u *url.URL) error {
 		return a.post(ctx, u, "end_session", map[string]any{"session": id.String(), "dry_run": true}, &e)
 	})
 	return e, err
@@ -88,7 +88,7 @@ type Closed struct {
 // CloseConnection closes the connection of a session, or the one from an address such as
 // "10.0.0.7:4242". That may also be the link of a follower or an observer.
 func (a Admin) CloseConnection(ctx context.Context, which string) (c Closed, err error) {
-	c.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+	c.Server, err = a.first(ctx, func(ctx context.Context, a Admin, u *url.URL) error {
 		return a.post(ctx, u, "close_connection", map[string]string{"connection": which}, &c)
 	})
 	return c, err
@@ -105,7 +105,7 @@ type Handed struct {
 
 // HandOver asks the servers in turn until one leads, and has it transfer leadership to the member with this ID.
 func (a Admin) HandOver(ctx context.Context, to int64) (h Handed, err error) {
-	h.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error {
+	h.Server, err = a.first(ctx, func(ctx context.Context, a Admin, u *url.URL) error {
 		return a.post(ctx, u, "handover", map[string]int64{"to": to}, &h)
 	})
 	return h, err
@@ -133,7 +133,9 @@ type Follower struct {
 
 // Followers asks the servers in turn until one leads.
 func (a Admin) Followers(ctx context.Context) (l Leader, err error) {
-	l.Server, err = a.first(ctx, func(ctx context.Context, u *url.URL) error { return a.get(ctx, u, "followers", &l) })
+	l.Server, err = a.first(ctx, func(ctx context.Context, a Admin, u *url.URL) error {
+		return a.get(ctx, u, "followers", &l)
+	})
 	return l, err
 }
 
@@ -153,28 +155,32 @@ type Settings struct {
 
 // Settings returns all settings of the servers that answer, and the errors of the others.
 func (a Admin) Settings(ctx context.Context) ([]Settings, error) {
-	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error { return a.get(ctx, u, "settings", s) })
+	return a.each(ctx, answerTime, func(ctx context.Context, a Admin, u *url.URL, s *Settings) error {
+		return a.get(ctx, u, "settings", s)
+	})
 }
 
 // Change changes settings of all servers until their next start. A nil value is that of the last
 // start. It returns what has changed where it worked, and the errors of the other servers.
 func (a Admin) Change(ctx context.Context, values map[string]*string) ([]Settings, error) {
-	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error {
+	return a.each(ctx, answerTime, func(ctx context.Context, a Admin, u *url.URL, s *Settings) error {
 		return a.post(ctx, u, "change_settings", values, s)
 	})
 }
 
 func (a Admin) each(ctx context.Context, timeout time.Duration,
-	ask func(context.Context, *url.URL, *Settings) error) (done []Settings, err error) {
+	ask func(context.Context, Admin, *url.URL, *Settings) error) (done []Settings, err error) {
 	urls, err := a.URLs()
 	if err != nil {
 		return nil, err
 	}
 	var failures Failures
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	all, errs := make([]Settings, len(urls)), make([]error, len(urls))
-	words.InParallel(len(urls), func(i int) { errs[i] = ask(ctx, urls[i], &all[i]) })
+	words.InParallel(len(urls), func(i int) {
+		errs[i] = a.within(ctx, urls[i], timeout, func(ctx context.Context, a Admin, u *url.URL) error {
+			return ask(ctx, a, u, &all[i])
+		})
+	})
 	for i, u := range urls {
 		all[i].Server, all[i].url = u.Host, u
 		if errs[i] == nil {

@@ -46,14 +46,13 @@ func (f *Failures) AskForLeader(ctx context.Context, a Admin, u *url.URL) {
 	if f.leader != "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	var leader struct {
 		Self bool   `json:"is_leader"`
 		ID   int64  `json:"leader_id"`
 		Host string `json:"leader_ip"`
 	}
-	if err := a.get(ctx, u, "leader", &leader); err == nil && !leader.Self && leader.Host != "" {
+	err := a.getWithin(ctx, u, patience, "leader", &leader)
+	if err == nil && !leader.Self && leader.Host != "" {
 		f.leader = fmt.Sprintf("the leader is server %d: run the command on its host, %s, and name that host's admin server in --admin", leader.ID, leader.Host)
 	}
 }

@@ -114,11 +114,10 @@ func (a Admin) askSettings(ctx context.Context, all *quorum.Config, m quorum.Mem
 		return nil
 	}
 	u := url.URL{Scheme: known.url.Scheme, Host: net.JoinHostPort(host, port), Path: known.url.Path}
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
 	var theirs Settings
 	a.AsOwner = false
-	if a.get(ctx, &u, "settings", &theirs) != nil || theirs.Ensemble == nil || theirs.Ensemble.ID != m.ID {
+	err = a.getWithin(ctx, &u, askTime, "settings", &theirs)
+	if err != nil || theirs.Ensemble == nil || theirs.Ensemble.ID != m.ID {
 		return nil
 	}
 	return valuesOf(theirs.Settings)

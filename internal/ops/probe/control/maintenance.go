@@ -20,7 +20,7 @@ const snapshotTimeout = 10 * time.Minute
 
 // SetLogLevel changes the log level of all servers until they restart.
 func (a Admin) SetLogLevel(ctx context.Context, level slog.Level) ([]Settings, error) {
-	return a.each(ctx, answerTime, func(ctx context.Context, u *url.URL, s *Settings) error {
+	return a.each(ctx, answerTime, func(ctx context.Context, a Admin, u *url.URL, s *Settings) error {
 		_, err := a.proofPlace(ctx, u) // unlike Stats, this identifies paddock even without a quorum
 		if err != nil {
 			return err
@@ -41,7 +41,7 @@ func (a Admin) SetLogLevel(ctx context.Context, level slog.Level) ([]Settings, e
 
 // Snapshot makes all servers write a snapshot to their data directories. The results name those that succeeded.
 func (a Admin) Snapshot(ctx context.Context) ([]Settings, error) {
-	return a.each(ctx, snapshotTimeout, func(ctx context.Context, u *url.URL, _ *Settings) error {
+	return a.each(ctx, snapshotTimeout, func(ctx context.Context, a Admin, u *url.URL, _ *Settings) error {
 		_, err := a.Stats(ctx, u)
 		if err != nil {
 			return err

@@ -26,10 +26,8 @@ type proofPlace struct {
 }
 
 func (a Admin) proofPlace(ctx context.Context, u *url.URL) (place proofPlace, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	a.AsOwner = false
-	err = a.get(ctx, u, "owner", &place)
+	err = a.getWithin(ctx, u, patience, "owner", &place)
 	return place, err
 }
 
@@ -52,7 +50,11 @@ func (a Admin) prove(ctx context.Context, u *url.URL, c net.Conn) (token string,
 // Without one the request is sent too, because its credentials may suffice.
 func (a Admin) doAsOwner(u *url.URL, req *http.Request, command string, answer any) error {
 	ctx := req.Context()
-	c, err := a.dial(ctx, "tcp", hostPort(req.URL))
+	a, err := a.resolve(ctx, u)
+	if err != nil {
+		return err
+	}
+	c, err := a.Dial(ctx, "tcp", hostPort(req.URL))
 	if err != nil {
 		return err
 	}
