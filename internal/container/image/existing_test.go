@@ -11,6 +11,7 @@ import (
 	"paddock/internal/config"
 	"paddock/internal/consensus/quorum"
 	"paddock/internal/sys/vfs"
+	"paddock/internal/test/testutil"
 )
 
 // restarts returns a function that starts with the same volumes each time. In its argument, + stands for a blank.
@@ -89,7 +90,7 @@ func TestVariablesBesideAnExistingFile(t *testing.T) {
 
 func TestProtectionsApplyBesideAnExistingFile(t *testing.T) {
 	file := put(t, filepath.Join(t.TempDir(), "zoo.cfg"), "dataDir=./unused\nclientPort=2181\n")
-	for key, value := range config.Protections() {
+	for key, value := range testutil.Protections(t, "../../..") {
 		s, err := Read([]string{"ZOO_CONF_DIR=" + filepath.Dir(file), "ZOO_CFG_EXTRA=" + key + "=" + value})
 		if err != nil {
 			t.Fatal(err)

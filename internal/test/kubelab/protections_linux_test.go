@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/config"
+	"paddock/internal/test/testutil"
 )
 
 const leftOut = ": the running servers have this, and the values leave it out"
@@ -22,7 +22,7 @@ func withoutPods(chart, values string, flags ...string) []string {
 func TestDroppedProtections(t *testing.T) {
 	r := newRelease(t)
 	lines, offLines := map[string]string{}, ""
-	for key, value := range config.Protections() {
+	for key, value := range testutil.Protections(t, repository) {
 		key = strings.Replace(key, ".N", ".1", 1)
 		lines[key] = key + "=" + value + "\n"
 		offLines += key + "=" + map[string]string{"true": "false", "false": "true"}[value] + "\n"
