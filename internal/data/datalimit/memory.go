@@ -35,6 +35,25 @@ func Buffer(memory int64) int64 {
 }
 
 // A Policy is the limit in force. The zero value refuses nothing.
+//
+// These are its thresholds, from the lowest. The figures are MiB, for the automatic limit in 1 GiB of memory.
+//
+//	558  15/16 of WarnFrom    below it, a shortage ends: ended
+//	595  WarnFrom             a shortage begins, and each holder's growth is counted from here: Short
+//	670  refuseAt of Limit    a subtree may grow only by as much as it leaves free: treeRoom
+//	744  Limit                the tree may not grow, except as in the next two rows: Write
+//	789  regainUpTo of Limit  a subtree may return to an earlier size
+//	791  Limit and 1/16       ephemeral znodes may grow, so that locks work: ephemeralShare
+//	792  refuseAt of ceiling  the same rule as for subtrees starts for watches and sessions: watchRoom, clientRoom
+//	880  ceiling              new watches and sessions are refused; clients whose watches grew may be shed: Sheds
+//	908  danger               also refused are fired watches that are set again, and connections: Watch, Connect
+//
+// The rows up to 791 apply to the tree alone, except the first two. The others apply to the total of all kinds.
+// The tree is also held below danger on the fullest member. Watches and clients keep a share of Limit at any total:
+// watchShare, clientShare.
+//
+// If memory.dataLimit is set, the bound for watches is near Limit instead of the ceiling (watchBound), and that for
+// sessions is a quarter above it (clientRoom).
 type Policy struct {
 	Limit    int64 // 0 is off
 	WarnFrom int64 // the use at which a shortage begins; 0 is never
