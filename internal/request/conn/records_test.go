@@ -93,6 +93,25 @@ func testLastRecordEndsOneFrame(t *testing.T, m mode) {
 	}
 }
 
+// The responses total exactly the 64 KiB that are encrypted at once, or one byte more or less.
+func TestLastRecordOfAFullStep(t *testing.T) { inEachTLSMode(t, testLastRecordOfAFullStep) }
+
+func testLastRecordOfAFullStep(t *testing.T, m mode) {
+	addr, _ := m.start(t, nil)
+	r := openRecords(t, addr)
+	r.nc.Write(request(proto.OpCreate, &proto.Create{Path: "/a", ACL: consistency.OpenACL}))
+	r.read(1)
+	const header, stat, reads = 20, 68, 100 // a response without a body is one header
+	const full = 64<<10 - reads*header - (header + 4 + stat)
+	exists := bytes.Repeat(request(proto.OpExists, &proto.PathWatch{Path: "/none"}), reads)
+	for size := full - 1; size <= full+1; size++ {
+		r.nc.Write(request(proto.OpSetData, &proto.SetData{Path: "/a", Data: make([]byte, size), Version: -1}))
+		r.read(1)
+		r.nc.Write(slices.Concat(request(proto.OpGetData, &proto.PathWatch{Path: "/a"}), exists))
+		r.expectUnshared(fmt.Sprint("reads behind a value of ", size, " bytes"), 1+reads)
+	}
+}
+
 // The events fill the socket, so the server's last buffer is large and needs several blocking writes.
 func TestLastRecordAfterABacklog(t *testing.T) { inEachTLSMode(t, testLastRecordAfterABacklog) }
 

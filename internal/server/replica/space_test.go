@@ -213,6 +213,25 @@ func TestLogWaitsForASlowSnapshot(t *testing.T) {
 	}
 }
 
+// The logs that were rolled during one slow snapshot must not count against the next.
+func TestLaterSlowSnapshotDelaysNoSmallWrite(t *testing.T) {
+	opt := diskOptions{freeMiB: 48, snapCount: 10, snapshotTakes: 3 * time.Second}
+	onSmallDisk(t, opt, func(t *testing.T, d *smallDisk) {
+		if longest := d.rewrite(20 * mib); longest != testLogDelay {
+			t.Fatalf("the longest delay of a write in the burst was %v, want %v", longest, testLogDelay)
+		}
+		for range 3 {
+			time.Sleep(time.Minute) // the running snapshot ends
+			d.snapshots = 0
+			longest := d.rewrite(12 * valueBytes)
+			d.expectSnapshots(1, 2)
+			if longest != 0 {
+				t.Errorf("a write was delayed by %v", longest)
+			}
+		}
+	})
+}
+
 // In an ensemble, the tree can be ahead of the log. Its snapshot then waits for the log, which must not wait too.
 func TestLogDoesNotWaitForASnapshotThatNeedsIt(t *testing.T) {
 	onSmallDisk(t, diskOptions{freeMiB: 48}, func(t *testing.T, d *smallDisk) {

@@ -41,3 +41,20 @@ func TestHardQuotaThatIsNotEnforced(t *testing.T) {
 		offline(t).finds(writeConfig(t, s.DataDir, "enforceQuota=true"))
 	})
 }
+
+func TestQuotaEnforcementThatWasSwitchedOff(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := servertest.Start(t, options("enforceQuota=true"))
+		client := connect(t, s.Addr())
+		_, err := client.Create(t.Context(), "/count", nil, zk.OpenACL, 0)
+		must(t, err)
+		_, err = subtree.SetQuota(t.Context(), client, "/count", subtree.HardCount, 10)
+		must(t, err)
+		c := newClinic(t)
+		c.finds(s.ConfigFile())
+
+		_, _, err = s.Local().Change(map[string]*string{"enforceQuota": new("false")}, config.Origin{})
+		must(t, err)
+		c.finds(s.ConfigFile(), "note limits .*hard quotas refuse no writes in /count$")
+	})
+}
