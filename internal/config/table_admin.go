@@ -121,7 +121,7 @@ func adminTable() []section {
 			doc: "Run the [admin server](admin-server.md)."},
 		{key: "admin.serverAddress", def: "127.0.0.1", empty: "the admin server listens on loopback",
 			bind: func(c *Config) any { return &c.Admin.Host },
-			doc:  "Listen address. `0.0.0.0` is every interface."},
+			doc:  "Listen address. `0.0.0.0` is every interface. A host without `127.0.0.1` uses `::1`."},
 		{key: "admin.serverPort", kind: port, def: "8080", hi: 65535, bind: func(c *Config) any { return &c.Admin.Port },
 			doc: "Listen port; 0 picks a free one."},
 		{key: "admin.commandURL", def: "/commands", empty: "the commands are directly below /",

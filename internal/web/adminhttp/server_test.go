@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -277,4 +278,23 @@ func TestFullPortKeepsARestore(t *testing.T) {
 			t.Errorf("status %d", status)
 		}
 	})
+}
+
+func TestHostWithOnlyIPv6(t *testing.T) {
+	host := servertest.Start(t, options(keys{"preAllocSize": "64"}))
+	var tried []string
+	listen := func(addr string) (net.Listener, error) {
+		ip, _, _ := net.SplitHostPort(addr)
+		tried = append(tried, ip)
+		if ip != "::1" {
+			return nil, &net.OpError{Op: "listen", Err: syscall.EADDRNOTAVAIL}
+		}
+		return net.Listen("tcp", "127.0.0.1:0") // this host may lack IPv6
+	}
+	web, err := StartOn(listen, host.Local(), host.Local().Config(), slog.New(slog.DiscardHandler), new(slog.LevelVar))
+	must(t, err)
+	defer web.Close()
+	if got := strings.Join(tried, " "); got != "127.0.0.1 ::1" {
+		t.Errorf("it listened on %s", got)
+	}
 }
