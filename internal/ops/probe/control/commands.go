@@ -147,7 +147,7 @@ type Settings struct {
 
 	// Unmatched has the keys of the rules that were just set, and that match nothing at this server.
 	Unmatched []string `json:"unmatched,omitempty"`
-	// Replaced has the previous values of the keys that were just changed. Releases before 0.12.0 omit it.
+	// Replaced has the previous values of the keys that were just changed.
 	Replaced map[string]string `json:"replaced,omitempty"`
 
 	url *url.URL
