@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { put } from './fixture.js';
-import { eventually, freePort, session, shell, startConsole } from './servers.js';
+import { ensemble, eventually, freePort, session, shell, startConsole } from './servers.js';
 
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
@@ -151,8 +151,13 @@ export const tests = {
     await tab.glance('locks-incomplete');
   },
 
-  async 'End session rechecks the lock and the znodes of every preview'(tab, { address, cli }) {
+  async 'End session rechecks the lock and the znodes of every preview'(tab) {
     tab.expectFailure(409);
+    const servers = await ensemble('4lw.commands.whitelist=*'); // without the closed znodes of other tests, anyone is an operator
+    const address = servers.map((server) => server.address).join();
+    const cli = (/** @type {string[]} */ ...args) => shell(address, args);
+    const other = await startConsole(await freePort(), '--server', address, '--admin', servers.map(({ admin }) => admin).join());
+    await tab.open(other.link);
     await put(address, { '/busy/job': '' });
     const holder = await session(address, 'create -e /busy/job/x-lock-0000000000 worker');
     const holderRuns = async (/** @type {string} */ line) => {
@@ -160,7 +165,6 @@ export const tests = {
       await cli('sync', '/busy'); // so that every member has the change
     };
     await tab.visit('locks/busy');
-    await tab.becomeAlice();
     await tab.press('Search');
     await tab.press('End session');
     await tab.shows(tab.dialog, 'loses 1 ephemeral znode');
@@ -175,7 +179,9 @@ export const tests = {
     await tab.shows(tab.dialog, 'no longer holds');
     await tab.glance('end-session-released');
     assert.match(String(await cli('ls', '/busy')), /unseen-2, unseen-3/);
+    await tab.page.goto('about:blank');
     await holder.close();
+    await Promise.all([other, ...servers].map((program) => program.stop()));
   },
 
   async 'locks that are still held follow a screen of released ones'(tab, { address, cli }) {
