@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { narrow, wide } from './browser.js';
 import { contend, providerPath, put } from './fixture.js';
 import { command, eventually, session, shell } from './servers.js';
 
@@ -192,6 +193,11 @@ export const tests = {
     await tab.shows(space.getByRole('row').nth(1), 'kafka');
     await space.locator('footer').scrollIntoViewIfNeeded();
     await tab.glance('space');
+    await tab.page.setViewportSize(narrow);
+    const size = await space.getByRole('row').nth(1).getByRole('cell').nth(2).boundingBox();
+    const box = await space.boundingBox();
+    assert.ok(size && box && size.x + size.width <= box.x + box.width, 'a phone cuts off the sizes');
+    await tab.page.setViewportSize(wide);
 
     await tab.press('Clients');
     await tab.press('Latency');

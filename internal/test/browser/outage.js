@@ -137,6 +137,7 @@ export const tests = {
     await tab.shows(tab.page.locator('.connection'), 'Connected');
     reachable = 1;
     await tab.shows(tab.page.locator('.outage'), 'may have no quorum');
+    await tab.glance('quorum-in-doubt');
     await tab.page.unrouteAll();
   },
 

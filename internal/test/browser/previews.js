@@ -121,6 +121,7 @@ export const tests = {
     await tab.page.route((url) => url.pathname.endsWith('/znode') && !url.searchParams.has('path'), (route) => route.abort(), { times: 1 });
     await tab.press('Create it again');
     await tab.shows(tab.dialog, 'may have been made');
+    await tab.glance('create-again');
     await tab.confirm('Create it again');
     assert.equal(String(await cli('get', '/fickle')).trim(), 'mine');
   },
