@@ -179,6 +179,7 @@ export const tests = {
     await tab.glance('name');
     await tab.press('Use this name');
     await tab.page.getByRole('button', { name: 'night shift' }).waitFor();
+    await tab.page.goto('about:blank'); // or a call could go out without the cookie
     await tab.page.context().clearCookies(); // the next login has the name too
     await tab.open(tab.link.href);
     await tab.visit('tree/till/config');
