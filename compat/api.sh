@@ -12,6 +12,14 @@ trap 'rm -rf "$old"' EXIT
 commit=$(interop/earlier --commit)
 git archive "$commit" | tar -x -C "$old"
 
+# After release/rename.sh, the previous release has another module path, which would change every imported type.
+was=$(sed -n 's/^module //p' "$old/go.mod")
+module=$(go list -m)
+if [ "$was" != "$module" ]; then
+	go mod edit -C "$old" -module "$module"
+	find "$old" -name '*.go' -exec sed -i "s|\"$was/|\"$module/|" {} +
+fi
+
 # changes DIRECTORY prints a package's incompatible changes.
 changes() {
 	(cd "$old" && "$apidiff" -w "$old/export" "./$1")
