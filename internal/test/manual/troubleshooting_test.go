@@ -18,17 +18,13 @@ const troublesFile = "internal/test/manual/testdata/troubleshooting.txt"
 
 const lockedOut = "Locked out by an ACL"
 
-// glossary is the last section of the page. Its table has no remedies.
-const glossary = "Terms in messages"
-
 // A trouble is a row of the page.
 type trouble struct{ messages, remedy string }
 
 var link = regexp.MustCompile(`\[([^]]+)\]\([^)]+\)`)
 
 func troublesOfPage(t *testing.T) (all []trouble) {
-	page, _, _ := strings.Cut(read(t, troubleshootingPage), "## "+glossary)
-	for line := range strings.Lines(page) {
+	for line := range strings.Lines(read(t, troubleshootingPage)) {
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
 		if strings.HasPrefix(line, "| ") && cells[0] != "Message" {
 			all = append(all, trouble{cells[0], link.ReplaceAllString(cells[len(cells)-1], "$1")})
@@ -73,7 +69,6 @@ func playTroubles(t *testing.T, bin string) {
 		"Disk full (no space left on device)",
 		"Out of memory (OOM) or quota exceeded",
 		"Other warnings",
-		glossary,
 	}
 	checkHeadings(t, troubleshootingPage, headings)
 	entries := casesOfPage(t, troublesFile)
