@@ -190,8 +190,11 @@ func (s *Server) handOver(x exchange, args arguments) (admin.Object, error) {
 	ctx, cancel := context.WithTimeout(x.req.Context(), endTime)
 	defer cancel()
 	handed, err := s.zk.HandOverTo(ctx, sid)
-	if statusOf(err) == http.StatusConflict {
-		return nil, err
+	switch {
+	case errors.Is(err, ensemble.ErrNotHanded):
+		return nil, refusal{http.StatusUnprocessableEntity, err.Error()}
+	case errors.Is(err, ensemble.ErrNotLeader), errors.Is(err, ensemble.ErrNoLeader):
+		return nil, refusal{http.StatusConflict, err.Error()}
 	}
 	changed := err != nil || sid != s.zk.Health().Sid
 	if changed {

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// SPDX-License-Identifier: Apache-2.0
-
 package adminhttp
 
 import (
@@ -48,16 +46,16 @@ func TestHandOverRefusalsKeepTheLeader(t *testing.T) {
 		must(t, err)
 		e.Leader()
 		e.Kill(1)
-		leader := adminOf(sites[2])
+		running := adminOf(sites[1:]...)
 		epoch := e.Server(3).Local().Health().Epoch
 		for to, want := range map[int64]string{
 			1: "server 1 is not connected",
 			6: "server 6 is an observer",
 			9: "server 9 is not a member; the voters are [1 2 3 4 5]",
 		} {
-			_, err := leader.HandOver(t.Context(), to)
+			_, err := running.HandOver(t.Context(), to)
 			r, refused := errors.AsType[*control.Refusal](err)
-			if !refused || r.Status != http.StatusConflict || !strings.Contains(r.Text, want) {
+			if !refused || r.Status != http.StatusUnprocessableEntity || !strings.Contains(r.Text, want) {
 				t.Errorf("to %d: %v, want %q", to, err, want)
 			}
 		}

@@ -32,12 +32,12 @@ var guarded = map[string]struct {
 	"change_settings":  {request{path: "/commands/change_settings", body: `{"maxCnxns":0}`}, "billing"},
 	"usage":            {request{path: "/commands/usage"}, ""},                                    // not even for them
 	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, "billing"}, // 409
-	"handover":         {request{path: "/commands/handover", body: `{"to":1}`}, "billing"},        // 409
+	"handover":         {request{path: "/commands/handover", body: `{"to":1}`}, "billing"},        // 422
 }
 
 // statusIfAllowed has the requests of guarded that fail after they are authorized.
 var statusIfAllowed = map[string]int{
-	"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409, "handover": 409,
+	"restore": 500, "end_session": 404, "close_connection": 404, "keep_members": 409, "handover": 422,
 }
 
 // forAnyone lists the other routes. A new one belongs here only if it shows and changes no znode.

@@ -34,7 +34,8 @@ func (a Admin) first(ctx context.Context,
 			return u.Host, nil
 		}
 		r, refused := errors.AsType[*Refusal](err)
-		if Unauthorized(err) || refused && r.Status == http.StatusBadRequest {
+		isFinal := refused && (r.Status == http.StatusBadRequest || r.Status == http.StatusUnprocessableEntity)
+		if Unauthorized(err) || isFinal {
 			return "", fmt.Errorf("%s: %w", u.Host, err)
 		}
 		failures.Add(u, err)

@@ -3,7 +3,6 @@
 package operate
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -86,11 +85,11 @@ func handToChosen(c *api.Call) (handed, error) {
 			WithHint("To choose the next leader, start the console with --admin and every voter's admin server.")
 	}
 	done, err := withDigests(c, func(a control.Admin) (control.Handed, error) {
-		return onlyLeader(c.Context(), a).HandOver(c.Context(), to)
+		return a.HandOver(c.Context(), to)
 	})
 	refusal, refused := errors.AsType[*control.Refusal](err)
 	switch {
-	case refused && refusal.Status == http.StatusConflict:
+	case refused && (refusal.Status == http.StatusConflict || refusal.Status == http.StatusUnprocessableEntity):
 		return handed{}, noHandOver(err.Error())
 	case errors.Is(err, control.ErrNotPaddock), refused && refusal.Status == http.StatusNotFound:
 		return handed{}, noHandOver(err.Error()).WithHint("Choosing the next leader needs paddock 0.13.0 or later.")
@@ -98,20 +97,4 @@ func handToChosen(c *api.Call) (handed, error) {
 		return handed{}, adminError(err)
 	}
 	return handed{done.Leader, fmt.Sprintf("server %d (%s) leads epoch %d", done.Leader, done.Host, done.Epoch)}, nil
-}
-
-// onlyLeader narrows a to the leader's admin server, so that the other servers' errors do not bury its reason.
-// If it finds none, it leaves the diagnosis to the next command.
-func onlyLeader(ctx context.Context, a control.Admin) control.Admin {
-	leader, err := a.Followers(ctx)
-	if err != nil {
-		return a
-	}
-	urls, _ := a.URLs() // Followers has checked them
-	for _, u := range urls {
-		if u.Host == leader.Server {
-			a.Servers = []string{u.String()}
-		}
-	}
-	return a
 }
