@@ -149,8 +149,8 @@ func (p *Peer) yield() {
 	p.heir = &heirVote{leader: noCandidate, ends: p.now + p.opt.Tick/2}
 }
 
-// repeatHeir sends the old leader's vote to a follower that yields. That follower may have missed it, and the election
-// does not respond to a vote without a candidate.
+// repeatHeir resends this server's vote in a transfer to a follower that yields. That follower may have missed it,
+// and the election does not respond to a vote without a candidate.
 func (p *Peer) repeatHeir(ev Notified) {
 	e := p.election
 	votesForHeir := p.heir != nil && e.looking && e.proposal.leader != noCandidate

@@ -23,7 +23,7 @@ type Conn struct {
 	held  atomic.Bool
 
 	// Owned by the handshake.
-	computing bool // from Begin until the response that is no HelloRetryRequest
+	computing bool // from Begin until the first response other than a HelloRetryRequest
 	retrying  bool // that request was sent, so the work follows the next ClientHello
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	checkEvery = time.Second // a waiting handshake checks so often whether its peer has left
+	checkEvery = time.Second // a waiting handshake checks at this interval whether its peer has left
 	maxWait    = time.Minute
 )
 

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	maxBurst = time.Second // the longest series of deletions that is taken for one without asking
+	maxBurst = time.Second // the longest series of deletions that counts as one recursive deletion without asking
 	maxPause = time.Minute // between two transactions of one recursive deletion
 	maxStall = time.Hour   // the longest pause that still gets a warning
 )

@@ -69,7 +69,7 @@ func OwnAddrs(ctx context.Context, c words.Client, addrs []string) (own []string
 		var missing List
 		for _, m := range behind(ctx, c, addr) {
 			switch {
-			case slices.Contains(ids, m.ID) || slices.Contains(own, m.Addr): // a second name would look like a twin
+			case slices.Contains(ids, m.ID) || slices.Contains(own, m.Addr): // a second address would look like a duplicate server ID
 			case m.Addr == "":
 				missing = append(missing, m)
 			default:
@@ -171,7 +171,7 @@ func (r responder) differsFrom(o responder) bool {
 }
 
 // behind returns the members behind a load balancer. A member has no address if that is unknown or leads to another
-// server. If no address works, none has one: the load balancer reaches some members, so they are not all down.
+// server. If no address responds, all are cleared: the load balancer reaches some members, so they are not all down.
 func behind(ctx context.Context, c words.Client, balancer string) List {
 	config := membersAt(ctx, c, balancer)
 	if config == nil {

@@ -49,7 +49,8 @@ func joinInConflict(parts []part, keys [][]string) Section[string] {
 }
 
 // findRepeats looks for settings that a merge could have more often than either side. For each part, it returns
-// those in which its sides differ, and the index after the last part that must be decided with it.
+// the keys of those whose count differs between its sides, and the index after the last part that must be
+// decided with it.
 func findRepeats(parts []part) (keys [][]string, reach []int) {
 	type tally struct {
 		mine, theirs, most int
