@@ -57,8 +57,9 @@ func findRepeats(parts []part) (keys [][]string, reach []int) {
 		differing          []int // indexes of parts
 	}
 	tallies := map[setting]*tally{}
-	var myScope, theirScope scope
+	var merged scope // of the result, because one side may rename or split what the other side adds to
 	for i, p := range parts {
+		myScope, theirScope := merged.clone(), merged.clone()
 		counts := map[setting][2]int{}
 		for _, s := range myScope.read(p.mine) {
 			counts[s] = [2]int{counts[s][0] + 1, 0}
@@ -67,6 +68,10 @@ func findRepeats(parts []part) (keys [][]string, reach []int) {
 			counts[s] = [2]int{counts[s][0], counts[s][1] + 1}
 		}
 		onlyTheyChanged, onlyIChanged := slices.Equal(p.mine, p.base), slices.Equal(p.theirs, p.base)
+		merged = myScope
+		if onlyTheyChanged {
+			merged = theirScope
+		}
 		for s, n := range counts {
 			if tallies[s] == nil {
 				tallies[s] = &tally{}
@@ -102,7 +107,8 @@ func findRepeats(parts []part) (keys [][]string, reach []int) {
 }
 
 // settingKey matches the key at the start of a line of properties or YAML, but not the scheme of a URL.
-var settingKey = regexp.MustCompile(`^([\pL\d_][^\s=:]*)[ \t]*(?:=|:(?:[^/]|$))`)
+// Any character beyond ASCII may be part of a letter, because TakeBack reads GBK as Latin-1.
+var settingKey = regexp.MustCompile(`^((?:\w|[[:^ascii:]])[^\s=:]*)[ \t]*(?:=|:(?:[^/]|$))`)
 
 // maxScopes bounds the work for each line. Deeper settings share a scope, which can only add conflicts.
 const maxScopes = 16
@@ -118,9 +124,12 @@ type block struct {
 	path   string // its first line, after those of the blocks around it
 }
 
+func (s *scope) clone() scope { return scope{s.section, slices.Clone(s.blocks)} }
+
 // read returns the settings in the next lines of the text.
 func (s *scope) read(lines []string) (settings []setting) {
 	for _, line := range lines {
+		line = strings.TrimPrefix(line, bom)
 		text := strings.TrimSpace(line)
 		if text == "" || text[0] == '#' {
 			continue

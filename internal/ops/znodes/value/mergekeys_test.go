@@ -20,6 +20,10 @@ func TestMergeRepeatsNoKey(t *testing.T) {
 		{"two blocks", "s: _a t: _b", "s: _a _p:1 t: _b", "s: _a t: _b _p:2", "s: _a _p:1 t: _b _p:2"},
 		{"two elements", "-_a -_b", "-_a _p:1 -_b", "-_a -_b _p:2", "-_a _p:1 -_b _p:2"},
 		{"two sections", "[s] [t]", "[s] p=1 [t]", "[s] [t] p=2", "[s] p=1 [t] p=2"},
+		{"I rename the section", "[s] a b c", "[t] a p=1 b c", "[s] a b c p=2", "[t] a <p=1 b c|b c p=2>"},
+		{"they rename the block", "s: _a _b", "s: _a _b _p:1", "t: _p:2 _a _b", "<s: _a _b _p:1|t: _p:2 _a _b>"},
+		{"after a byte order mark", "\ufeffa b c", "\ufeffp=1 b c", "\ufeffa b c p=2", "<\ufeffp=1 b c|\ufeffa b c p=2>"},
+		{"a rename parts them", "[s] a b", "[s] p=1 a [t] b", "[s] a b p=2", "[s] p=1 a [t] b p=2"},
 		{"one side repeats it", "p=1 a b", "p=1 a b p=2", "p=3 a b", "p=3 a b p=2"},
 		{"one side moves it", "p=1 a b c", "a b c p=1", "p=1 a B c", "a B c p=1"},
 	} {

@@ -9,6 +9,8 @@ func TestTakeBackRepeatsNoKey(t *testing.T) {
 	for _, c := range []struct{ before, after, present, want string }{
 		{"port=1\na=1\nb=1\n", "a=1\nb=1\n", "a=1\nb=1\nport = 2\n", conflict},
 		{"port=1\na=1\nb=1\n", "a=1\nb=1\n", "a=1\nb=1\nc=2\n", "port=1\na=1\nb=1\nc=2\n"},
+		{"[s]\na=1\nport=1\nb=1\n", "[s]\na=1\nb=1\n", "[t]\na=1\nb=1\nport=2\n", conflict},
+		{"\xb6\xcb=1\na=1\nb=1\n", "a=1\nb=1\n", "a=1\nb=1\n\xb6\xcb=2\n", conflict}, // a key in GBK
 		{"zk://a\nx\ny\n", "x\ny\n", "x\ny\nzk://b\n", "zk://a\nx\ny\nzk://b\n"},
 	} {
 		got, _ := TakeBack("app", []byte(c.before), []byte(c.after), []byte(c.present))
