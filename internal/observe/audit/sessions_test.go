@@ -41,6 +41,8 @@ func TestSessionsFromOtherLogs(t *testing.T) {
 	}{
 		{"established", apache[0], id, Client{"127.0.0.1:33764", ""}},
 		{"UTF-16", testutil.UTF16(apache[0]), id, Client{"127.0.0.1:33764", ""}},
+		{"truncated by logrotate", strings.Repeat("\x00", 2*maxLine+1) + apache[0], id, Client{"127.0.0.1:33764", ""}},
+		{"only zeros", "\x00\x00\x00", id, Client{}},
 		{"addauth", apache[2], id, Client{"127.0.0.1:33764", ""}},
 		{"audit", apache[3], id, Client{"127.0.0.1", "alice,127.0.0.1"}},
 		{"the server's own event", apache[4], id, Client{}},
