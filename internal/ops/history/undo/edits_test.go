@@ -67,6 +67,23 @@ func TestChangesOfOthersStay(t *testing.T) {
 	})
 }
 
+func TestAMergeSaysIfASelectedChangeStays(t *testing.T) {
+	s := newSite(t)
+	colleague := *s
+	colleague.c = s.connect("")
+	whole, part := s.root+"/whole", s.root+"/part"
+	s.do(create(whole, `{"a":0,"b":0,"c":0}`), create(part, `{"a":0,"b":0,"c":0}`))
+	q := past.Query{Path: s.root, Since: s.now(), Who: only(s)}
+	s.do(set(whole, `{"a":1,"b":0,"c":0}`), set(part, `{"a":1,"b":0,"c":0}`))
+	colleague.do(set(whole, `{"a":1,"b":1,"c":0}`), set(part, `{"a":1,"b":1,"c":0}`))
+	s.do(set(part, `{"a":1,"b":1,"c":1}`))
+	colleague.do(set(part, `{"a":1,"b":2,"c":1}`))
+
+	s.apply(s.changed(q), Options{Merge: true}, left(InPart, part), left(Merged, whole))
+	s.expect(whole, `{"a":0,"b":1,"c":0}`, 3)
+	s.expect(part, `{"a":1,"b":2,"c":0}`, 5)
+}
+
 func TestValueChangesDuringUndo(t *testing.T) {
 	onAnyServer(t, func(t *testing.T) {
 		s := newSite(t)
