@@ -37,7 +37,10 @@ aliased=$(cd "$old" && grep -rhoP --include='*.go' '^(type |\t)[A-Z]\w* += proto
 changes proto >"$old/proto-changes"
 grep -E "^proto\.(\(\*)?($aliased)\b" "$old/proto-changes" >>"$old/changes" || true
 
-if grep -vE -f <(grep '^[^#]' compat/api-accepted.txt) "$old/changes"; then
+# Only status 1 means that nothing is left. An invalid pattern gives 2.
+status=0
+grep -vE -f <(grep '^[^#]' compat/api-accepted.txt) "$old/changes" || status=$?
+if [ "$status" != 1 ]; then
 	echo "compat: these changes break programs; see compat/README.md#the-go-api" >&2
 	exit 1
 fi
