@@ -19,7 +19,7 @@ type Status struct {
 	LastWeights quorum.Weighting `json:"lastWeights,omitempty"`
 	Was         *int64           `json:"was,omitempty"` // see Options
 
-	// NoOracle says that the sender is one of two voters, and has no oracle. An earlier version says nothing of its
+	// NoOracle says that the sender is one of two voters, and has no oracle. Apache ZooKeeper says nothing of its
 	// oracle. A follower that took that for "none" would later truncate what such a leader has committed alone.
 	NoOracle bool `json:"noOracle,omitempty"`
 

@@ -146,7 +146,7 @@ func (v View) ownText() string { return describe(v.voters, v.weights) }
 func (v View) lastText() string { return describe(v.lastServed, v.lastWeights) }
 
 // aloneWithoutRecord reports whether this server is a quorum by itself, and cannot tell whether its list
-// was edited. Data from Apache ZooKeeper or an earlier paddock does not name the last served voters.
+// was edited. Data from Apache ZooKeeper, for example, does not name the last served voters.
 func (v View) aloneWithoutRecord() bool {
 	return v.lastServed == nil && v.own.Epoch > 0 && len(v.voters) == 1
 }
@@ -156,7 +156,7 @@ func (v View) mayBeEdited() bool { return v.edited() || v.aloneWithoutRecord() }
 func (v View) hasData() bool { return v.own.Epoch > 0 || v.own.Zxid > 0 }
 
 // mayHaveServed reports whether voters may be the last served membership, for a server that has no record
-// of its own. Data from Apache ZooKeeper or an earlier paddock has none. If such a server believed any
+// of its own. Data from Apache ZooKeeper, for example, has none. If such a server believed any
 // voters, a healthy majority would follow one server whose mistyped list names only itself.
 func (v View) mayHaveServed(voters []int64) bool {
 	mostOfOwnList := countCommon(voters, v.voters) > len(v.voters)/2

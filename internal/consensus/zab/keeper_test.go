@@ -10,17 +10,17 @@ import (
 	"paddock/proto"
 )
 
-// The answer of Apache's server or of an earlier paddock ends the offer, unless it is an observer's.
+// The answer of Apache ZooKeeper, or of a paddock without the features, ends the offer, unless it is an observer's.
 func TestLeaderOffersKeeper(t *testing.T) {
 	for name, tc := range map[string]struct {
 		link   LinkID
 		answer Packet
 		want   bool
 	}{
-		"an able voter":      {3, pong(liveness.AnswerQuick | liveness.AnswerKeeper), true},
-		"an earlier paddock": {3, pong(liveness.AnswerQuick), false},
-		"Apache's voter":     {3, withZxid(proto.PacketPing, 1, 0), false},
-		"Apache's observer":  {4, withZxid(proto.PacketPing, 1, 0), true},
+		"an able voter":     {3, pong(liveness.AnswerQuick | liveness.AnswerKeeper), true},
+		"without features":  {3, pong(liveness.AnswerQuick), false},
+		"Apache's voter":    {3, withZxid(proto.PacketPing, 1, 0), false},
+		"Apache's observer": {4, withZxid(proto.PacketPing, 1, 0), true},
 	} {
 		b := served(t)
 		b.p.opt.Keeper = true

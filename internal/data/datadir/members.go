@@ -32,7 +32,7 @@ type MembersFacts struct {
 	Note   MembersNote
 	Unread error // why there is no Note
 
-	// ServedByOthers says that Apache's server or an earlier paddock was the last to lead or join a leader.
+	// ServedByOthers says that another program, such as Apache ZooKeeper, was the last to lead or join a leader.
 	// Such a server does not update the members file.
 	ServedByOthers bool
 	Guard          string // the line in myid, if it has a downgrade guard
@@ -101,8 +101,8 @@ func ForgetMembers(fsys vfs.FS, dataDir string) error {
 }
 
 // downgradeGuard returns the sentence that follows the id in myid while the members differ from the server's list.
-// Apache's server and earlier paddocks take their list for the members, so they could be a second quorum. They
-// refuse to start on such a file, and print it.
+// Apache ZooKeeper takes its list for the members, so it could form a second quorum. It refuses to start on such a
+// file, and prints it.
 func downgradeGuard(roles string) string { return downgradeGuardStart + ": the members are " + roles }
 
 // WithoutDowngradeGuard returns the id in a line of myid.
