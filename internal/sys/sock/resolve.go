@@ -52,9 +52,21 @@ func (r Resolved) Dial(ctx context.Context) (net.Conn, error) {
 	return race(ctx, otherFamilySecond(r.Addrs), d.DialContext)
 }
 
+// Split returns one Resolved for each address. It omits those of another IP version than the first, which usually
+// belong to the same hosts, and may be unreachable.
+func (r Resolved) Split() (each []Resolved) {
+	for _, addr := range r.Addrs {
+		if isIPv6(addr) == isIPv6(r.Addrs[0]) {
+			each = append(each, Resolved{r.addr, []string{addr}})
+		}
+	}
+	return each
+}
+
+func isIPv6(addr string) bool { return addr[0] == '[' }
+
 // otherFamilySecond moves the first address of the other IP version to the second place.
 func otherFamilySecond(addrs []string) []string {
-	isIPv6 := func(addr string) bool { return addr[0] == '[' }
 	i := slices.IndexFunc(addrs, func(addr string) bool { return isIPv6(addr) != isIPv6(addrs[0]) })
 	if i < 0 {
 		return addrs

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// samples is how many connections must reach one server for an address to count as that server's.
+	// An address counts as one server's if this many connections in a row reach that server.
 	// A random choice between two servers passes once in 2,048 times.
 	samples = 12
 	// sampleTime bounds each word of a sample, because the caller will wait for a stalled server again.
@@ -90,11 +90,14 @@ func sample(ctx context.Context, c words.Client, addr string) (id string, severa
 	if err != nil {
 		return "", false
 	}
+	if namesSeveral(ctx, c, addr) {
+		return "", true
+	}
 	first, err := identify(ctx, c, addr)
 	if err != nil || first.mode == "standalone" {
 		return "", false
 	}
-	if first.config != nil {
+	if first.config != nil { // a member's own address needs no samples
 		line, listed := first.config.Member(words.Number(first.id))
 		if listed && ownAddr(c, first.config, line, addr) == addr {
 			return first.id, false
@@ -113,6 +116,20 @@ func sample(ctx context.Context, c words.Client, addr string) (id string, severa
 		}
 	}
 	return first.id, false
+}
+
+// namesSeveral reports whether the name in addr, which c has resolved, has the IP addresses of different servers, as a
+// headless Service's does. Samples would miss that, because they all reach the first address.
+func namesSeveral(ctx context.Context, c words.Client, addr string) bool {
+	clients := c.PerIP()
+	if len(clients) < 2 {
+		return false
+	}
+	found := make([]responder, len(clients))
+	words.InParallel(len(clients), func(i int) {
+		found[i], _ = identify(ctx, clients[i], addr) // after an error it is zero, and differs from none
+	})
+	return slices.ContainsFunc(found, func(r responder) bool { return slices.ContainsFunc(found, r.differsFrom) })
 }
 
 // A responder is what a server reveals about itself without a session.
@@ -170,8 +187,9 @@ func (r responder) differsFrom(o responder) bool {
 	return r.mode != "" && o.mode != "" && r.mode != o.mode
 }
 
-// behind returns the members behind a load balancer. A member has no address if that is unknown or leads to another
-// server. If no address responds, all are cleared: the load balancer reaches some members, so they are not all down.
+// behind returns the members behind a load balancer. A member's Addr is "" if it is unknown or leads to another server.
+// A member that does not respond keeps its Addr, so that it is reported as down. But if none responds, all are "":
+// the load balancer does reach a member, so the fault is in the route from this host.
 func behind(ctx context.Context, c words.Client, balancer string) List {
 	config := membersAt(ctx, c, balancer)
 	if config == nil {

@@ -52,6 +52,8 @@ type Client struct {
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// DialAlternate, if not nil, dials from another source address. See AvoidLimit.
 	DialAlternate func(ctx context.Context, network, addr string) (net.Conn, error)
+
+	resolved sock.Resolved // set by Resolve
 }
 
 // Ask sends a word to a server and returns the answer.
@@ -112,8 +114,21 @@ func (c Client) Resolve(ctx context.Context, addr string) (Client, error) {
 	if err != nil {
 		return c, err
 	}
+	return c.boundTo(r), nil
+}
+
+// PerIP returns one Client for each IP address that Resolve has found, as [sock.Resolved.Split] selects them.
+func (c Client) PerIP() (each []Client) {
+	for _, r := range c.resolved.Split() {
+		each = append(each, c.boundTo(r))
+	}
+	return each
+}
+
+func (c Client) boundTo(r sock.Resolved) Client {
+	c.resolved = r
 	c.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return r.Dial(ctx) }
-	return c, nil
+	return c
 }
 
 // Connect opens a connection, and completes the handshake of TLS. Only ctx limits its time.
