@@ -103,6 +103,8 @@ func (c *Conn) alive() bool {
 // NetConn returns the connection that c wraps.
 func (c *Conn) NetConn() net.Conn { return c.Conn }
 
+// Read ends the turn, because it may wait for the peer. After a HelloRetryRequest, it takes a new one for the second
+// ClientHello.
 func (c *Conn) Read(b []byte) (int, error) {
 	c.endTurn()
 	n, err := c.Conn.Read(b)
@@ -118,6 +120,8 @@ func (c *Conn) Read(b []byte) (int, error) {
 // retryMark is the fixed random of a HelloRetryRequest (RFC 8446, section 4.1.3).
 var retryMark = sha256.Sum256([]byte("HelloRetryRequest"))
 
+// Write ends the turn when the handshake sends its response. If that is a HelloRetryRequest, the signature is still
+// to come, and crypto/tls does not call Begin again, so Read must take the next turn.
 func (c *Conn) Write(b []byte) (int, error) {
 	const changeCipherSpec = 20 // such a record follows a HelloRetryRequest
 	if c.computing && len(b) > 0 && b[0] != changeCipherSpec {
