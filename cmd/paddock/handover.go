@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"paddock/internal/cli/output"
@@ -14,11 +15,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// handOverFlags are for two interfaces: the word hand, and the admin server with --to.
+// handOverFlags configure two ways to reach the leader: ask sends the four-letter word hand, and admin calls the admin
+// server, which --to requires.
 type handOverFlags struct {
 	ask   askFlags
 	admin controlFlags
-	to    int64
+	to    string // not an Int64Var, which would read the ID 010 as octal
 }
 
 func handOverCommand() *cobra.Command {
@@ -30,13 +32,14 @@ func handOverCommand() *cobra.Command {
 on SIGTERM. No requests are lost and no clients are disconnected; writes pause for
 tens of milliseconds.
 
-Pass client addresses or a connect string (default 127.0.0.1:2181). The servers are
-tried in turn until the leader is found. Its zoo.cfg must explicitly allow the
-four-letter word: append hand to 4lw.commands.whitelist, even if that has *.
+Without --to, pass client addresses or a connect string (default 127.0.0.1:2181). The
+servers are tried in turn until the leader is found. Its zoo.cfg must explicitly allow
+the four-letter word: append hand to 4lw.commands.whitelist, even if that has *.
 
 With --to, you choose the next leader. If that member cannot lead, the command fails
-with the reason, and the leader stays. --to uses the leader's admin server instead of
-the four-letter word, so run it on the leader's host or pass --admin.` + rightsHelp + `
+with the reason, and the leader stays. If it fails during the transfer, another member
+wins, and the command fails too. --to calls the current leader's admin server, so run
+it on that host or pass --admin.` + rightsHelp + `
 
 TLS settings are also read from CLIENT_JVMFLAGS.`,
 		Example: `  paddock handover zk1:2181 zk2:2181 zk3:2181
@@ -51,7 +54,7 @@ TLS settings are also read from CLIENT_JVMFLAGS.`,
 	h.ask.define(cmd, 15*time.Second)
 	h.admin.conn = &h.ask.conn
 	h.admin.defineAdmin(cmd)
-	cmd.Flags().Int64Var(&h.to, "to", 0, "the server `ID` of the next leader")
+	cmd.Flags().StringVar(&h.to, "to", "", "the server `ID` of the next leader")
 	return cmd
 }
 
@@ -85,9 +88,13 @@ func (h *handOverFlags) toMember(cmd *cobra.Command, args []string) error {
 	if cmd.Flags().Changed("timeout") {
 		return &exitError{2, errors.New("--timeout does not apply with --to: the leader tries for at most 10s")}
 	}
+	to, err := strconv.ParseInt(h.to, 10, 64)
+	if err != nil {
+		return &exitError{2, fmt.Errorf("--to: %q is not a server ID", h.to)}
+	}
 	h.admin.out.JSON = h.ask.json
 	return h.admin.call(cmd, func(ctx context.Context) error {
-		handed, err := h.admin.HandOver(ctx, h.to)
+		handed, err := h.admin.HandOver(ctx, to)
 		if err != nil {
 			return err
 		}

@@ -87,6 +87,7 @@ func TestHandOverRejectsFlagsOfTheOtherInterface(t *testing.T) {
 	for args, want := range map[string]string{
 		"--to 1 127.0.0.1:1":  "--to takes no client addresses",
 		"--to 1 --timeout 1s": "--timeout does not apply",
+		"--to 0x2":            `"0x2" is not a server ID`,
 		"--admin 127.0.0.1:1": "--admin requires --to",
 	} {
 		cmd := paddock(append([]string{"handover"}, strings.Fields(args)...)...)

@@ -143,8 +143,8 @@ func (l *leader) releaseFailedHeir() {
 	}
 }
 
-// yield keeps this follower from being a candidate. The time is short, because no other server may be able to win if
-// the leader has failed in the middle of the transfer.
+// yield keeps this follower from being a candidate for half a tick. That must be short: if the leader has crashed
+// instead of stepping down, this follower may be the only server that can win.
 func (p *Peer) yield() {
 	p.heir = &heirVote{leader: noCandidate, ends: p.now + p.opt.Tick/2}
 }
@@ -155,8 +155,9 @@ func (p *Peer) repeatHeir(ev Notified) {
 	e := p.election
 	votesForHeir := p.heir != nil && e.looking && e.proposal.leader != noCandidate
 	senderYields := ev.Note.State == proto.Looking && ev.Note.Leader == noCandidate && e.isVoter(ev.From)
-	wouldRespond := ev.Note.ElectionEpoch > e.round || p.echoes(ev.From) // the exchange would never end
-	if votesForHeir && senderYields && !wouldRespond {
+	// A sender that responds to the repeated vote would trigger another one, without end.
+	senderWouldRespond := ev.Note.ElectionEpoch > e.round || p.echoes(ev.From)
+	if votesForHeir && senderYields && !senderWouldRespond {
 		e.repeat(ev.From)
 	}
 }

@@ -196,6 +196,7 @@ func (s *Server) handOver(x exchange, args arguments) (admin.Object, error) {
 	case errors.Is(err, ensemble.ErrNotLeader), errors.Is(err, ensemble.ErrNoLeader):
 		return nil, refusal{http.StatusConflict, err.Error()}
 	}
+	// Only a request for this server itself changes nothing. After any other error, an election may have taken place.
 	changed := err != nil || sid != s.zk.Health().Sid
 	if changed {
 		s.logChange(x, "an operator has requested a leadership transfer", "to", sid)

@@ -43,6 +43,7 @@ func (a Admin) first(ctx context.Context,
 			failures.AskForLeader(ctx, a, u)
 		}
 		if errors.Is(err, errUnknown) || refused && r.Status == http.StatusInternalServerError {
+			failures.leader = "" // this server took the command, so running it elsewhere is no remedy
 			break
 		}
 	}
