@@ -236,6 +236,7 @@ func (s *setup) bound() time.Duration {
 // settle waits until all servers agree and lets the clients work for a while. It then
 // waits until the clients have left and their sessions have expired.
 func (r *run) settle() {
+	r.endFailbackWait()
 	why := r.unsettled()
 	if why == "" && (r.quiet || !r.idle) {
 		if why = r.reachList(); why == "" {

@@ -139,6 +139,32 @@ func (s *server) keepsAloneWrites() {
 	s.outsider = r.healed && s.lineageStatus.Outside != "" && leaderCannotShowIt
 }
 
+// endFailbackWait plays the operator for whom a member waits if it has lost its quorum right after a restore. Its last
+// transaction has no time, so the writes of a server that ran alone may be newer
+// (docs/internals/decisions/0016-edited-lists-form-no-second-quorum.md#failback). The operator wipes that server.
+func (r *run) endFailbackWait() {
+	alone := r.ranAlone
+	if alone == nil || r.leader() != nil {
+		return
+	}
+	waitsAfterRestore := func(s *server) bool {
+		if s == alone || s.lineageStatus.Outside == "" {
+			return false
+		}
+		m, err := s.disk.load()
+		return err == nil && m.restore
+	}
+	if !slices.ContainsFunc(r.servers, waitsAfterRestore) {
+		return
+	}
+	alone.crash()
+	r.ranAlone = nil
+	alone.disk = disk{snaps: []snap{r.empty}, committed: alone.disk.committed, wiped: true}
+	alone.outsider = false
+	alone.start()
+	r.settleBy = r.now + r.set.bound()
+}
+
 // shows reports whether the log or the note has the last transaction of m.
 func (d *disk) shows(m *moment) bool {
 	txn, _ := lineage.TxnOf(m.zxid, m.data)
