@@ -12,6 +12,7 @@ import os
 import shlex
 import socket
 import subprocess
+import threading
 import time
 
 import pytest
@@ -149,6 +150,39 @@ def _keep_barrier_open(request, monkeypatch):
     """
     if request.node.nodeid.endswith("KazooLockTests::test_lock_many_threads"):
         monkeypatch.setattr(request.module.SleepBarrier, "__exit__", lambda *_: None)
+
+
+@pytest.fixture(autouse=True)
+def _show_free_lock(
+    request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Lets test_lock see that the lock is free before the next contender takes it.
+
+    The test waits for that moment. If it misses it, it waits for ever, on any server.
+    """
+    if not request.node.nodeid.endswith("KazooLockTests::test_lock"):
+        return
+    test = request.instance
+    test_thread = threading.current_thread()
+    holder = None
+    was_seen_free = False
+
+    def get_holder(_: object) -> str | None:
+        nonlocal was_seen_free
+        if holder is None and threading.current_thread() is test_thread:
+            was_seen_free = True
+            test.condition.notify_all()
+        return holder
+
+    def set_holder(_: object, name: str | None) -> None:
+        nonlocal holder, was_seen_free
+        if name is not None:
+            test.condition.wait_for(lambda: was_seen_free, START_TIMEOUT)
+        holder = name
+        was_seen_free = False
+
+    attribute = property(get_holder, set_holder)
+    monkeypatch.setattr(type(test), "active_thread", attribute, raising=False)
 
 
 @pytest.fixture(autouse=True)
