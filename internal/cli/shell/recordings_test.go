@@ -96,6 +96,9 @@ func exchanges(text string) (all []exchange) {
 	return all
 }
 
+// quotaNote always appears with Apache ZooKeeper, which does not reveal whether it enforces quotas.
+var quotaNote = regexp.MustCompile(`note: a hard quota refuses writes only with enforceQuota=true.*\n`)
+
 // comparer returns a function that compares answers with the recording name. Each of its
 // deviations must occur exactly once.
 func comparer(t *testing.T, name string, ports *strings.Replacer) func(x exchange, stdout, stderr string) {
@@ -108,6 +111,9 @@ func comparer(t *testing.T, name string, ports *strings.Replacer) func(x exchang
 		}
 	})
 	return func(x exchange, stdout, stderr string) {
+		if os.Getenv("ZK_TEST_SERVER") != "" {
+			stderr = quotaNote.ReplaceAllString(stderr, "")
+		}
 		got, want := essence(transcript(stdout, stderr)), essence(x.answer)
 		switch i := slices.IndexFunc(deviations, func(d exchange) bool { return d.typed == x.typed && essence(d.answer) == got }); {
 		case got == want:
