@@ -108,7 +108,7 @@ func (l *leader) checkChosenHeir() {
 	l.handOver(HandOver{})
 }
 
-// whyWouldLose returns nil once the chosen heir has caught up, and each follower that would beat it has agreed to yield.
+// whyWouldLose returns nil once the chosen heir has caught up, and each follower that would beat it yields.
 func (l *leader) whyWouldLose() error {
 	c := l.chosen
 	heir := l.linkOf(c.sid)

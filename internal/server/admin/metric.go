@@ -56,7 +56,7 @@ func gauge[T integer](name string, v T, help string) Metric {
 
 func counter(name string, v int64, help string) Metric { return gauge(name, v, help).as(Counter) }
 
-// totalCounter returns a counter whose name ends in _total only for Prometheus, as those that are new in Apache 3.10 do.
+// totalCounter returns a counter whose name ends in _total only for Prometheus, like the new ones of Apache 3.10.
 func totalCounter(name string, v int64, help string) Metric {
 	return counter(name, v, help).withTotal()
 }

@@ -27,7 +27,8 @@ func (a *Admin) clientMetrics() []Metric {
 		gauge("paddock_sessions_held", p.HeldSessions(), "sessions past their timeout whose expiry a [pause](../develop/guarantees.md#pauses) delays; only a leader has any").
 			alertIf("it is above 0 for a minute"),
 		fraction("paddock_expiry_paused_seconds_total", float64(n.ExpiryPausedMs.Load())/1000,
-			"seconds of pauses that were added to session timeouts").as(Counter).inMilliseconds("paddock_expiry_paused_ms"),
+			"seconds of pauses that were added to session timeouts").as(Counter).
+			inMilliseconds("paddock_expiry_paused_ms"),
 		gauge("auth_failed_count", n.AuthFailed.Load(), "failed authentications").alertIf("it grows fast"),
 		counter("ensemble_auth_success", m.EnsembleRight.Load(), "clients that named this ensemble"),
 		counter("ensemble_auth_fail", m.EnsembleWrong.Load(), "clients that named another ensemble").alertIf("it grows"),

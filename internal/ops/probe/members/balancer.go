@@ -69,7 +69,8 @@ func OwnAddrs(ctx context.Context, c words.Client, addrs []string) (own []string
 		var missing List
 		for _, m := range behind(ctx, c, addr) {
 			switch {
-			case slices.Contains(ids, m.ID) || slices.Contains(own, m.Addr): // a second address would look like a duplicate server ID
+			case slices.Contains(ids, m.ID) || slices.Contains(own, m.Addr):
+				// A second address would look like a duplicate server ID.
 			case m.Addr == "":
 				missing = append(missing, m)
 			default:

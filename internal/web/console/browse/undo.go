@@ -107,7 +107,8 @@ func undoTransaction(r request, b *transactionUndoing) error {
 	}
 	if ambiguous {
 		return api.Errorf(http.StatusConflict, "Ambiguous", "%v", visible.ErrAmbiguous).
-			WithHint("Set earlier to true if that was a recursive deletion, and to false to leave those znodes deleted.")
+			WithHint("Set earlier to true if that was a recursive deletion, " +
+				"and to false to leave those znodes deleted.")
 	}
 	if from, to := plan.Moments(); from.Zxid != to.Zxid {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("this includes the earlier transactions of the same recursive "+

@@ -50,7 +50,8 @@ func anyDown(vitals []top.Vitals) bool {
 	return slices.ContainsFunc(vitals, func(v top.Vitals) bool { return v.State == words.Down })
 }
 
-// search lists the members in the background, because a frozen one costs several timeouts. It reports false if it is not done yet.
+// search lists the members in the background, because a frozen one costs several timeouts.
+// It reports false if it is not done yet.
 func (s *state) search(ctx context.Context, wait bool) (found, bool) {
 	if s.pending.search == nil {
 		s.pending.search = inBackground(ctx, func(ctx context.Context) (f found) {
