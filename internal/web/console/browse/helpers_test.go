@@ -22,6 +22,12 @@ func newSite(t *testing.T) *site {
 	return &site{s, t, s.As(consoletest.Ann)}
 }
 
+// ownSite never uses the server of ZK_TEST_SERVER, so its test may skip time.
+func ownSite(t *testing.T) *site {
+	s := consoletest.NewSite(t, true)
+	return &site{s, t, s.As(consoletest.Ann)}
+}
+
 const missing, null = "(missing)", "(null)"
 
 func (s *site) want(path, value string) {
