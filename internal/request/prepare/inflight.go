@@ -25,6 +25,10 @@ type inflight struct {
 	grown  size // what all of it adds to the tree
 	sums   tree.Digester
 
+	// surplus has the states that spare has no room for, until the collector takes them. It must not be shared with
+	// another server, because a touch may still point to a freed state, and tells by its zxid that it is not its own.
+	surplus *sync.Pool
+
 	below   map[string][]string // the paths in queue[:indexed] by their parent, or nil: see touchedBelow
 	indexed int
 
@@ -50,11 +54,9 @@ type undo struct {
 	had   bool // then inflight.before has what it was
 }
 
-// surplus has the states that inflight.spare has no room for, until the collector takes them.
-var surplus = sync.Pool{New: func() any { return new(state) }}
-
 func (f *inflight) init() {
 	f.states.init()
+	f.surplus = &sync.Pool{New: func() any { return new(state) }}
 	f.owned, f.ended = map[int64]*owned{}, map[int64]bool{}
 }
 
@@ -70,7 +72,7 @@ func (f *inflight) forget(applied proto.Zxid) {
 			if len(f.spare) < 1024 {
 				f.spare = append(f.spare, s)
 			} else {
-				surplus.Put(s)
+				f.surplus.Put(s)
 			}
 		}
 		t.state, t.path = nil, ""
@@ -115,7 +117,7 @@ func (f *inflight) set(path string, old, s *state) {
 		if k := len(f.spare); k > 0 {
 			kept, f.spare = f.spare[k-1], f.spare[:k-1]
 		} else {
-			kept = surplus.Get().(*state)
+			kept = f.surplus.Get().(*state)
 		}
 		kept.path, kept.hash = path, hash
 		f.states.add(kept)
