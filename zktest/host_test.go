@@ -59,12 +59,12 @@ func TestManyAtOnceLeaveTheProcessAlone(t *testing.T) {
 	}
 }
 
-// The server needs snappy for snapshots, and x/sys for the calls that package syscall lacks.
+// The server needs snappy for snapshots, x/sys for the calls that package syscall lacks, and x/text to decode files.
 func TestDependencies(t *testing.T) {
 	t.Parallel()
 	for pkg, allowed := range map[string][]string{
 		"paddock/zk":     nil,
-		"paddock/zktest": {"github.com/klauspost/compress", "golang.org/x/sys"},
+		"paddock/zktest": {"github.com/klauspost/compress", "golang.org/x/sys", "golang.org/x/text"},
 	} {
 		out, err := exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", pkg).Output()
 		must(t, err)
