@@ -22,6 +22,7 @@ import (
 	"paddock/internal/data/datadir"
 	"paddock/internal/server"
 	"paddock/internal/server/recovery"
+	"paddock/internal/sys/display"
 )
 
 // rightsTime is how long a new pod waits for the right to record the start of its ensemble.
@@ -129,7 +130,7 @@ func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Lo
 		log.Warn(besideFiles)
 	}
 	return server.Options{
-		ContainerConfig:  shellenv.Quote(cfg.ConfigFile),
+		ContainerConfig:  display.ShellQuote(cfg.ConfigFile),
 		BesideFiles:      besideFiles,
 		ForceNewEnsemble: c.recovering,
 		BeginsWithBackup: c.first != nil,

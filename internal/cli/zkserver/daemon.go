@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"paddock/internal/config"
-	"paddock/internal/config/shellenv"
+	"paddock/internal/sys/display"
 	"paddock/internal/sys/userdir"
 )
 
@@ -151,7 +151,7 @@ func terminate(ctx context.Context, pid int) error {
 
 // PrintCommand prints a line of shell that runs the server as Start does.
 func (in *Instance) PrintCommand(program string) {
-	quote := shellenv.QuoteAlways
+	quote := display.ShellQuoteAlways
 	for _, name := range []string{"PADDOCK_SOURCED_DIR", "ZOO_DATADIR_AUTOCREATE_DISABLE", "JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS"} {
 		if value := os.Getenv(name); value != "" {
 			fmt.Fprintf(in.out, "%s=%s ", name, quote(value))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package shellenv reads the plain assignments of java.env and zookeeper-env.sh for package config.
-// It parses the scripts and never runs them. It also quotes arguments for the commands that messages suggest.
+// It parses the scripts and never runs them.
 package shellenv
 
 import (

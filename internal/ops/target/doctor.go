@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 
-	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/local"
 	"paddock/internal/ops/probe/doctor"
 	"paddock/internal/ops/znodes/dial"
+	"paddock/internal/sys/display"
 )
 
 // Doctor points opt at the local server, for a command line that names no server. opt must have the result of Addrs.
@@ -22,7 +22,7 @@ func (r *Resolver) Doctor(ctx context.Context, opt *doctor.Options) error {
 	if servers == "" && !isClosed(ctx, defaultAddr) {
 		if s, err := findLocalServer(); err == nil && s.Config != nil {
 			fmt.Fprintln(r.Stderr, "paddock: to check the local server's configuration and files, run: paddock doctor",
-				shellenv.Quote(s.Source))
+				display.ShellQuote(s.Source))
 		}
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/local"
+	"paddock/internal/sys/display"
 )
 
 // A sourceError adds advice about --from to its cause. They are separate so that explainLookup can replace the advice.
@@ -78,7 +78,7 @@ func exampleCommand(args []string, flags ...string) string {
 			arg = "--auth=SCHEME:DATA"
 		}
 		arg = urlCredentials.ReplaceAllString(arg, "://USER:PASSWORD@")
-		words = append(words, shellenv.Quote(arg))
+		words = append(words, display.ShellQuote(arg))
 	}
 	end := slices.Index(words, "--")
 	if end < 0 {

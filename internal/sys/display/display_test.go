@@ -2,7 +2,10 @@
 
 package display
 
-import "testing"
+import (
+	"path/filepath"
+	"testing"
+)
 
 func TestEscape(t *testing.T) {
 	for _, row := range []struct{ name, text, escaped, line string }{
@@ -22,6 +25,23 @@ func TestCount(t *testing.T) {
 	for n, want := range []string{"0 znodes", "1 znode", "2 znodes"} {
 		if got := Count(n, "znode"); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestShellQuote(t *testing.T) {
+	native := filepath.Join("data", "version-2")
+	for arg, want := range map[string]string{
+		native:   native,
+		"/a,/b":  "/a,/b",
+		"":       "''",
+		"/a b":   "'/a b'",
+		"/{a,b}": "'/{a,b}'",
+		"/a\nb":  "'/a\nb'",
+		"it's":   `'it'\''s'`,
+	} {
+		if got := ShellQuote(arg); got != want {
+			t.Errorf("ShellQuote(%q) = %q, want %q", arg, got, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"paddock/internal/config"
-	"paddock/internal/config/shellenv"
+	"paddock/internal/sys/display"
 	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
@@ -32,17 +32,17 @@ func (e *exam) accessAdvice(s *server, path string) string {
 			"That user needs to read the configuration, and to read and write the data directories. %s.",
 			uid, userdir.Describe(existing))
 	case existing != path:
-		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", shellenv.Quote(path), uid)
+		return fmt.Sprintf("As root, run: mkdir -p %s && chown -h %d %[1]s", display.ShellQuote(path), uid)
 	case userdir.Owner(path).UID == uid && (user.CannotRead(path) || user.CannotWrite(path)): // only the mode is wrong
 	case e.isServerOnly(s, path):
-		command := fmt.Sprintf("chown -hR %d %s", uid, shellenv.Quote(path))
+		command := fmt.Sprintf("chown -hR %d %s", uid, display.ShellQuote(path))
 		if owner := userdir.Owner(path).UID; owner != 0 && owner != uid { // it may be a second server's directory
 			return fmt.Sprintf("If no other program keeps files in %s, then as root, run: %s", path, command)
 		}
 		return "As root, run: " + command
 	case info.Mode().IsRegular(): // other programs may depend on its owner
 		return fmt.Sprintf("As root, install the acl package and run: setfacl -P -m u:%d:r %s",
-			uid, shellenv.Quote(path))
+			uid, display.ShellQuote(path))
 	}
 	return userdir.Describe(existing) +
 		". Check which other programs use it before you change its owner or mode, or configure another path."

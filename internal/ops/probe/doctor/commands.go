@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"paddock/internal/config/shellenv"
 	"paddock/internal/data/lineage"
+	"paddock/internal/sys/display"
 )
 
 // commandWithPlaceholder matches a suggested command up to the path that stands for the server's zoo.cfg.
@@ -18,7 +18,7 @@ var commandWithPlaceholder = regexp.MustCompile(`"paddock [^"]* ` + regexp.Quote
 func (e *exam) fillInConfigFiles() {
 	if s := e.localContainer(); s != nil {
 		for i, f := range e.report.Findings {
-			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice, shellenv.Quote(s.name))
+			e.report.Findings[i].Advice = lineage.ForContainer(f.Advice, display.ShellQuote(s.name))
 		}
 	}
 	for _, s := range e.servers {
@@ -46,6 +46,6 @@ func (s *server) withConfigFile(advice string) string {
 		return advice
 	}
 	return commandWithPlaceholder.ReplaceAllStringFunc(advice, func(command string) string {
-		return strings.TrimSuffix(command, lineage.UsualConfig) + shellenv.Quote(s.name)
+		return strings.TrimSuffix(command, lineage.UsualConfig) + display.ShellQuote(s.name)
 	})
 }

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"paddock/internal/config/shellenv"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/security/acl"
+	"paddock/internal/sys/display"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -34,7 +34,7 @@ func (e *exam) checkDataMode(s *server, src *storage.Source, v tree.View) {
 	}
 	var dirs []string
 	for _, dir := range slices.Compact([]string{s.cfg.DataDir, s.cfg.DataLogDir}) {
-		dirs = append(dirs, shellenv.Quote(vfs.Abs(dir)))
+		dirs = append(dirs, display.ShellQuote(vfs.Abs(dir)))
 	}
 	advice := "Add backup users to the server's group. Then, as the server's user, run: find " +
 		strings.Join(dirs, " ") + " -type f \\( -name 'log.*' -o -name 'snapshot.*' \\) -exec chmod o-r {} +"

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"paddock/internal/config/shellenv"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/history/visible"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/ops/znodes/value"
+	"paddock/internal/sys/display"
 	"paddock/internal/web/console/api"
 	"paddock/proto"
 	"paddock/zk"
@@ -173,7 +173,7 @@ func (r request) undoCommand(q past.Query, kinds undo.Kinds, refused *undo.Repea
 		words = append(words, "--no-versions")
 	}
 	for i, word := range words {
-		words[i] = shellenv.Quote(word)
+		words[i] = display.ShellQuote(word)
 	}
 	return strings.Join(words, " ")
 }
