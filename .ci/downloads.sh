@@ -119,7 +119,6 @@ fetch_linters() {
 # fetch downloads from all registries at once, so that no stage of the gate needs the network.
 fetch() {
 	start fetch_modules
-	if wants race-build race builds race-rest procs kerberos; then start retry with_race_toolchain go version; fi
 	if wants staticcheck; then GOBIN=$work start retry in_bulk go install "$staticcheck"; fi
 	if wants compat; then GOBIN=$work start retry in_bulk go install "$apidiff"; fi
 	if wants lint; then start fetch_linters; fi
@@ -132,7 +131,7 @@ fetch() {
 prepare() {
 	install_packages
 	# An older Go fetches the one that go.mod names.
-	[ "$(go env GOTOOLCHAIN)" != local ] || go version | grep -qE 'go1\.(2[6-9]|[3-9])' || export GOTOOLCHAIN=auto
+	[ "$(go env GOTOOLCHAIN)" != local ] || go version | grep -qE 'go1\.(2[7-9]|[3-9])' || export GOTOOLCHAIN=auto
 	retry go version
 	fetch
 	printf '%-12s took %d s\n' downloads "$SECONDS" >>"$work/summary"

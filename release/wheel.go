@@ -12,12 +12,12 @@ import (
 )
 
 // wheelPlatforms has the platform tags by which pip chooses a wheel. The static binary runs with any
-// C library, and Go 1.26 needs macOS 12. A tag of FreeBSD names one release of the system, so FreeBSD has no wheel.
+// C library, and Go 1.27 needs macOS 13. A tag of FreeBSD names one release of the system, so FreeBSD has no wheel.
 var wheelPlatforms = map[string][]string{
 	"linux/amd64":   {"manylinux2014_x86_64", "musllinux_1_1_x86_64"},
 	"linux/arm64":   {"manylinux2014_aarch64", "musllinux_1_1_aarch64"},
-	"darwin/amd64":  {"macosx_12_0_x86_64"},
-	"darwin/arm64":  {"macosx_12_0_arm64"},
+	"darwin/amd64":  {"macosx_13_0_x86_64"},
+	"darwin/arm64":  {"macosx_13_0_arm64"},
 	"windows/amd64": {"win_amd64"},
 	"windows/arm64": {"win_arm64"},
 }

@@ -28,7 +28,7 @@ jobs:
     container:
       # The stages need Debian, and root with the right to make namespaces and mounts. The engines that they start
       # keep their layers in /tmp, which therefore cannot be an overlay.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --volume /tmp
     env:
       # A failure in a pull request should be that change's.
@@ -70,6 +70,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: go test ./...

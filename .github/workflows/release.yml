@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container: # as in ci.yml
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v5
@@ -37,7 +37,7 @@ jobs:
           grep -Fx "appVersion: ${GITHUB_REF_NAME#v}" deploy/helm/paddock/Chart.yaml
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false # a release must not depend on what other runs have stored
       - uses: mamba-org/setup-micromamba@v3
