@@ -27,9 +27,9 @@
 package recipes
 
 import (
-	"crypto/rand"
-	"fmt"
+	"encoding/hex"
 	"strings"
+	"uuid"
 
 	"paddock/zk"
 )
@@ -122,13 +122,11 @@ func split(path string) (dir, name string) {
 
 // uuid returns a random UUID, as the layout writes it.
 func (l Layout) uuid() string {
-	var u [16]byte
-	rand.Read(u[:])
-	u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80 // version 4 of RFC 9562
+	u := uuid.NewV4()
 	if l == Kazoo {
-		return fmt.Sprintf("%x", u)
+		return hex.EncodeToString(u[:])
 	}
-	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
+	return u.String()
 }
 
 // protect puts a UUID before name, for [base.createProtected].
