@@ -24,19 +24,14 @@ install_packages() {
 	local missing=()
 	command -v go >/dev/null || missing+=(golang-go)
 	command -v git >/dev/null || missing+=(git)
-	command -v gcc >/dev/null || missing+=(gcc libc6-dev) # for the race detector
 	if wants lint; then
 		command -v shellcheck >/dev/null || missing+=(shellcheck)
-		python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
 	fi
 	if wants bench; then
 		PATH=$PATH:/usr/sbin hash ip nft strace 2>/dev/null || missing+=(iproute2 nftables strace)
 	fi
 	if wants upgrade; then
 		command -v ip >/dev/null || missing+=(iproute2)
-	fi
-	if wants handover; then
-		hash javac mvn 2>/dev/null || missing+=(default-jdk-headless maven)
 	fi
 	if wants rehearsal; then
 		PATH=$PATH:/usr/sbin hash ip openssl unzip 2>/dev/null || missing+=(iproute2 openssl unzip)
@@ -50,14 +45,13 @@ install_packages() {
 		/usr/bin/python3 -c 'import kazoo' 2>/dev/null || missing+=(python3-kazoo)
 	fi
 	if wants chart; then
-		PATH=$PATH:/usr/sbin hash ip java mvn 2>/dev/null || missing+=(iproute2 default-jdk-headless maven)
+		PATH=$PATH:/usr/sbin hash ip 2>/dev/null || missing+=(iproute2)
 	fi
 	if wants node; then
 		PATH=$PATH:/usr/sbin hash ip nft 2>/dev/null || missing+=(iproute2 nftables)
 	fi
 	if wants kerberos; then
 		PATH=$PATH:/usr/sbin hash krb5kdc kadmin.local kinit 2>/dev/null || missing+=(krb5-kdc krb5-admin-server krb5-user)
-		command -v javac >/dev/null || missing+=(default-jdk-headless)
 	fi
 	if wants terminal; then
 		command -v tmux >/dev/null || missing+=(tmux)
@@ -65,15 +59,9 @@ install_packages() {
 	if wants windows; then
 		hash wine wineserver ld 2>/dev/null || missing+=(wine wine64 binutils)
 	fi
-	if wants scripts browser site; then
-		hash node npm 2>/dev/null || missing+=(nodejs npm)
-	fi
 	if wants browser site; then
 		command -v "${CHROMIUM:-chromium}" >/dev/null || missing+=(chromium)
 		[ -n "$(fc-list :lang=zh 2>/dev/null)" ] || missing+=(fontconfig fonts-noto-cjk fonts-inter fonts-dejavu-core)
-	fi
-	if wants browser; then
-		hash java mvn 2>/dev/null || missing+=(default-jdk-headless maven)
 	fi
 	if [ ${#missing[@]} -gt 0 ]; then
 		echo "installing ${missing[*]}"

@@ -40,10 +40,7 @@ jobs:
           persist-credentials: false
       - name: Let git read the checkout of the runner's user
         run: git config --global --add safe.directory '*'
-      - if: matrix.group == 'external'
-        uses: mamba-org/setup-micromamba@v3
-        with:
-          init-shell: none
+      - uses: ./.github/actions/toolchains
       - run: .ci/run "$GROUP"
         env:
           GROUP: ${{ matrix.group }}

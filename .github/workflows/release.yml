@@ -23,6 +23,7 @@ jobs:
           fetch-depth: 0 # the previous release is built from the history
           persist-credentials: false
       - run: git config --global --add safe.directory '*'
+      - uses: ./.github/actions/toolchains
       - run: .ci/run
 
   build:
