@@ -189,8 +189,25 @@ func (s *server) end(sig syscall.Signal) {
 
 func (s *server) kill() { s.c.t.Helper(); s.end(syscall.SIGKILL) }
 
-func (s *server) freeze() { s.c.t.Helper(); s.signal(syscall.SIGSTOP); s.frozen = true }
-func (s *server) thaw()   { s.c.t.Helper(); s.signal(syscall.SIGCONT); s.frozen = false }
+// freeze waits until every thread has stopped. On a busy machine, a server can acknowledge a write after the signal.
+func (s *server) freeze() {
+	s.c.t.Helper()
+	s.signal(syscall.SIGSTOP)
+	s.frozen = true
+	s.c.until(fmt.Sprint(s, " has stopped"), func() bool {
+		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", s.proc.Pid()))
+		must(s.c.t, err)
+		return !slices.ContainsFunc(threads, isActive)
+	})
+}
+
+// isActive reports whether the thread with this status file has neither stopped nor ended.
+func isActive(file string) bool {
+	status, err := os.ReadFile(file)
+	return err == nil && !bytes.Contains(status, []byte("State:\tT")) && !bytes.Contains(status, []byte("State:\tZ"))
+}
+
+func (s *server) thaw() { s.c.t.Helper(); s.signal(syscall.SIGCONT); s.frozen = false }
 
 // wipe removes all of the server's data except its id.
 func (s *server) wipe() {
