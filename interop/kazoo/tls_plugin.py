@@ -10,6 +10,7 @@ import ssl
 import paddock_plugin
 import pytest
 from kazoo.client import KazooClient
+from kazoo.handlers import utils
 
 PKI = os.environ["KAZOO_PKI"]
 
@@ -34,7 +35,16 @@ def _use_tls():
         options["certfile"] = options["keyfile"] = f"{PKI}/shop.pem"
         init(client, *args, **options)
 
+    connect = utils.create_tcp_connection
+
+    # KazooClient.command of 2.11.0 passes the port as the host name, and fails.
+    def connect_by_name(module, address, *args, **options):
+        if isinstance(options.get("hostname"), int):
+            options["hostname"] = address[0]
+        return connect(module, address, *args, **options)
+
     with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(utils, "create_tcp_connection", connect_by_name)
         patch.setattr(KazooClient, "__init__", init_with_tls)
         # kazoo reads all of the system's CAs for each connection, which is slow.
         patch.setattr(ssl.SSLContext, "load_default_certs", lambda *_: None)
