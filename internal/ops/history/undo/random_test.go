@@ -164,7 +164,12 @@ func TestRandomHistories(t *testing.T) {
 				w.look()
 				w.change(60)
 				if command == "undo" {
-					w.finish(func() *Target { return w.deleted(w.root, moment) })
+					w.finish(func() *Target {
+						target := w.deleted(w.root, moment)
+						// Without a zoo.cfg, undo assumes acl.subtrees, and leaves what that would protect.
+						target.listed = func(string) bool { return false }
+						return target
+					})
 					w.compare(maps.Clone(w.last))
 				} else {
 					w.finish(func() *Target { return w.at(w.root, moment) })
