@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"paddock/internal/test/kdctest"
@@ -17,7 +18,11 @@ import (
 // javaPeer starts testdata/Peer.java.
 func javaPeer(t *testing.T, k *kdctest.KDC) (send func([]byte), receive func() []byte) {
 	sections := file(t, k.Section("Client", alice)+k.Section("Server", service))
-	cmd := exec.Command("java", "-XX:TieredStopAtLevel=1", "-Djava.security.krb5.conf="+k.Conf,
+	// Java 25 uses a weak type only if a list also names it.
+	const allowWeak = "allow_weak_crypto = true\n"
+	conf := strings.Replace(string(must(os.ReadFile(k.Conf))), allowWeak,
+		allowWeak+"permitted_enctypes = rc4-hmac des3-cbc-sha1\n", 1)
+	cmd := exec.Command("java", "-XX:TieredStopAtLevel=1", "-Djava.security.krb5.conf="+file(t, conf),
 		"-Djava.security.auth.login.config="+sections, "testdata/Peer.java")
 	r, w, err := os.Pipe() // StdoutPipe would drop the last line when Java exits
 	wantError(t, err, "")
