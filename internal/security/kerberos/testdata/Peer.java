@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import java.security.PrivilegedExceptionAction;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.concurrent.Callable;
 import javax.security.auth.Subject;
 import javax.security.auth.login.LoginContext;
 import javax.security.sasl.*;
@@ -18,10 +18,10 @@ public class Peer {
         as("Server", Peer::server);
     }
 
-    static void as(String section, PrivilegedExceptionAction<Void> action) throws Exception {
+    static void as(String section, Callable<Void> action) throws Exception {
         LoginContext login = new LoginContext(section);
         login.login();
-        Subject.doAs(login.getSubject(), action);
+        Subject.callAs(login.getSubject(), action);
     }
 
     static Void client(String mutual) throws SaslException {
