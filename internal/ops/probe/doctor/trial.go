@@ -14,7 +14,8 @@ import (
 type Trial struct {
 	Tree   string `json:"tree"` // same, differs or unknown
 	Znodes int    `json:"znodes"`
-	// DataBytes is the memory that counts for memory.dataLimit, and LimitBytes is that limit. Each may be 0.
+	// DataBytes is the memory that counts for memory.dataLimit, without connections. LimitBytes is that limit.
+	// Each may be 0.
 	DataBytes  int64 `json:"data_bytes"`
 	LimitBytes int64 `json:"limit_bytes"`
 	// Obstacles are the checks with an error or a warning, on any member.
@@ -85,6 +86,7 @@ func (e *exam) judgeTrials() {
 			continue
 		}
 		memory := s.dataMemory()
+		memory.use.Connections = 0 // they include the doctor's own, and closed ones that are not yet released
 		trial := &Trial{treeUnknown, s.Znodes, memory.use.Total(), memory.limit, obstacles}
 		switch {
 		case slices.Contains(obstacles, "digests"):
