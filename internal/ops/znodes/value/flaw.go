@@ -3,7 +3,7 @@
 package value
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -69,17 +69,21 @@ func nameOf(r rune) string {
 
 var namedByte = regexp.MustCompile(`^invalid character '.+?' `)
 
+// flawOfJSON uses jsontext, because encoding/json reports only where a mistake ends, which can be on another line.
 func flawOfJSON(text string) *flaw {
-	err := json.Unmarshal([]byte(text+"\n"), new(json.RawMessage)) // so that the last byte differs from the end
-	e, failed := errors.AsType[*json.SyntaxError](err)
-	switch {
-	case !failed:
+	document := jsontext.Value(text)
+	e, failed := errors.AsType[*jsontext.SyntacticError](document.Compact())
+	if !failed {
 		return nil
-	case int(e.Offset) > len(text):
+	}
+	if errors.Is(e, io.ErrUnexpectedEOF) {
 		return &flaw{len(text), "a bracket, a quote or a value is missing"}
 	}
-	reason := strings.Replace(e.Error(), "looking for beginning of", "at the beginning of the", 1)
-	return &flaw{int(e.Offset) - 1, namedByte.ReplaceAllString(reason, "that is not allowed ")}
+	at := int(e.ByteOffset)
+	if strings.HasPrefix(text[at:], `\`) { // the parser's message would quote the following bytes
+		return &flaw{at, `a backslash must be in a string, and begin an escape such as \\, \n or \u00e9`}
+	}
+	return &flaw{at, namedByte.ReplaceAllString(e.Err.Error(), "that is not allowed ")}
 }
 
 var entityDeclaration = regexp.MustCompile(`ENTITY\s+(\S+)`)
