@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,12 +45,6 @@ var stageFunctions = map[string]stage{
 	"paddock/internal/server/ensemble.runLoop":                         consensus,
 }
 
-// releaseStageFunctions has 0.11.0's names for the functions renamed since, so that it can be profiled too.
-var releaseStageFunctions = map[string]stage{
-	"paddock/internal/request/pipeline.(*Pipeline).Remote": decodingForwarded,
-	"paddock/internal/request/pipeline.(*leader).submit":   preparingForwarded,
-}
-
 // stageTimes has an amount of CPU time for each stage.
 type stageTimes map[stage]float64
 
@@ -65,8 +58,7 @@ func (t stageTimes) addSamples(p *profile.Profile) {
 func stageOf(s *profile.Sample) stage {
 	for _, at := range s.Location {
 		for _, line := range at.Line {
-			found := cmp.Or(stageFunctions[line.Function.Name], releaseStageFunctions[line.Function.Name])
-			if found != "" {
+			if found, ok := stageFunctions[line.Function.Name]; ok {
 				return found
 			}
 		}
