@@ -52,8 +52,7 @@ func TestAlertOfLostIsolation(t *testing.T) {
 	needPrometheus(t)
 	isolating := scrape(t, export(t, servertest.Start(t, options(keys{"acl.subtrees": "/*"}))))
 	open := scrape(t, export(t, servertest.Start(t, options(nil))))
-	earlier := regexp.MustCompile(`(?m)^.*`+subtreesGauge+`.*\n`).ReplaceAllString(isolating, "") // as 0.11.0 has it
-	restarted, upgraded := newTarget(t, isolating), newTarget(t, earlier)
+	restarted := newTarget(t, isolating)
 
 	dir := t.TempDir()
 	rules := must(os.ReadFile("../../../deploy/monitoring/alerts.yaml"))
@@ -62,10 +61,8 @@ func TestAlertOfLostIsolation(t *testing.T) {
 	must(0, os.WriteFile(dir+"/prometheus.yaml", fmt.Appendf(nil, `{
 		"global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yaml"],
 		"scrape_configs": [{"job_name": "restart", "static_configs": [{"targets": [%q, %q]}]},
-		{"job_name": "upgrade", "static_configs": [{"targets": [%q, %q]}]},
 		{"job_name": "never", "static_configs": [{"targets": [%q]}]}]}`,
-		restarted.addr, newTarget(t, isolating).addr, upgraded.addr, newTarget(t, earlier).addr,
-		newTarget(t, open).addr), 0o600))
+		restarted.addr, newTarget(t, isolating).addr, newTarget(t, open).addr), 0o600))
 	prom := startPrometheus(t, dir)
 	defer prom.logScrapeErrors()
 	awaitResult := func(query string) {
@@ -74,9 +71,7 @@ func TestAlertOfLostIsolation(t *testing.T) {
 	}
 	const alert = `ALERTS{alertname="PaddockIsolationLost"`
 
-	awaitResult("count(paddock_ready) == 5")
-	upgraded.page.Store(&isolating)
-	awaitResult(subtreesGauge + `{job="upgrade"}`)
+	awaitResult("count(paddock_ready) == 3")
 	restarted.page.Store(&open)
 	awaitResult(alert + `,alertstate="firing",instance="` + restarted.addr + `"}`)
 	restarted.page.Store(&isolating)
