@@ -220,7 +220,7 @@ func TestDeposedLeaderIsClearedByAQuorum(t *testing.T) {
 	}
 }
 
-// These are the notes and votes of paddock e7dcb21, which must read what this version writes too.
+// This format is in stored notes, and in the votes that the previous release sends and reads.
 func TestEarlierFormat(t *testing.T) {
 	const at = `{"epoch":5,"zxid":7`
 	for text, want := range map[string]Status{

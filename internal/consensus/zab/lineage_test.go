@@ -179,7 +179,7 @@ func TestSampleAfterASnapHasTheOldestZnode(t *testing.T) {
 	}
 }
 
-// Earlier paddocks accept 1,024 bytes of identities in a first packet.
+// The leader accepts 1,024 bytes of identities in a first packet.
 func TestCardFitsIntoAFirstPacket(t *testing.T) {
 	l := ofLineage(strings.Repeat("f", 16))
 	l.Epoch, l.Founders = math.MaxInt32, slices.Repeat([]int64{math.MaxInt64}, 100)

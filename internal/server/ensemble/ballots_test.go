@@ -49,9 +49,9 @@ func TestCallerFollowsTheNotification(t *testing.T) {
 	}{
 		{"own", string(signed(zab.Vote{Note: someNote, Extra: &zab.Extra{Renews: 1}})), someCaller},
 		{"own, with no other field", string(signed(zab.Vote{Note: someNote, Extra: &zab.Extra{}})), someCaller},
-		{"that of 291621f", plain + `paddock{"token":7}`, peernet.Caller{Token: 7}},
+		{"only a token", plain + `paddock{"token":7}`, peernet.Caller{Token: 7}},
 		{"Apache's", plain, peernet.Caller{}},
-		{"an earlier paddock's", plain + `paddock{"liveness":{}}`, peernet.Caller{}},
+		{"no token", plain + `paddock{"liveness":{}}`, peernet.Caller{}},
 		{"damaged", plain + `paddock{"token":7,`, peernet.Caller{}},
 		{"no notification", "x", peernet.Caller{}},
 	} {
