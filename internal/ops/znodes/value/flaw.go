@@ -70,6 +70,7 @@ func nameOf(r rune) string {
 var namedByte = regexp.MustCompile(`^invalid character '.+?' `)
 
 // flawOfJSON uses jsontext, because encoding/json reports only where a mistake ends, which can be on another line.
+// Compact serves only to validate. Like encoding/json, it accepts repeated names.
 func flawOfJSON(text string) *flaw {
 	document := jsontext.Value(text)
 	e, failed := errors.AsType[*jsontext.SyntacticError](document.Compact())
