@@ -5,4 +5,4 @@
 package buildinfo
 
 // Version is the number of the release. docs/internals/releasing.md says when it changes.
-const Version = "0.13.0"
+const Version = "0.14.0"
