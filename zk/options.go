@@ -37,6 +37,7 @@ type options struct {
 	hooks      Hooks
 
 	lookupSRV func(ctx context.Context, name string) ([]string, error) // tests replace it
+	resolve   func(ctx context.Context, server string) (Dialer, error) // tests replace it
 }
 
 // A Dialer opens a connection to server, which has the form "host:port". It must
@@ -47,6 +48,7 @@ func defaults() options {
 	return options{
 		timeout:   DefaultSessionTimeout,
 		lookupSRV: lookupSRV,
+		resolve:   resolve,
 		log:       slog.New(slog.DiscardHandler),
 		maxReply:  DefaultMaxReply,
 	}

@@ -4,16 +4,12 @@ package zk
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"strconv"
 	"strings"
 	"unicode"
-
-	"paddock/internal/sys/sock"
 )
 
 const defaultPort = "2181"
@@ -149,24 +145,4 @@ func checkPort(port string) error {
 		return fmt.Errorf("port %q is not in 1..65535", port)
 	}
 	return nil
-}
-
-// dialer returns the Dialer for one attempt. It looks up the server's name first, so that a slow name server does not
-// use up the attempt's time. The lookup ends with the session at the latest.
-func (c *Client) dialer(ctx context.Context, server string) (Dialer, error) {
-	if c.opts.dial != nil {
-		return c.opts.dial, nil
-	}
-	if left, expires := c.untilExpiry(); expires {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, left)
-		defer cancel()
-	}
-	r, err := sock.Resolve(ctx, server)
-	if err != nil {
-		return nil, err
-	}
-	// The addresses may be different servers, and the resolver's first may accept connections without serving them.
-	rand.Shuffle(len(r.Addrs), func(i, j int) { r.Addrs[i], r.Addrs[j] = r.Addrs[j], r.Addrs[i] })
-	return func(ctx context.Context, _ string) (net.Conn, error) { return r.Dial(ctx) }, nil
 }

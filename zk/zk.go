@@ -99,6 +99,10 @@ type Client struct {
 	heard      atomic.Int64   // last contact with a server, as a duration since born
 	replies    atomic.Int32   // since the writer last woke
 
+	// Owned by the session's goroutine.
+	lookups *lookups       // nil while the client is connected
+	failed  map[string]int // attempts before the first connection, by server
+
 	mu        sync.Mutex
 	state     State
 	servers   serverList
@@ -161,7 +165,7 @@ func newClient(ctx context.Context, servers string, o options) (*Client, error) 
 		up: make(chan struct{}), done: make(chan struct{}), kick: make(chan struct{}, 1),
 		srv: srvName(list), timeout: o.timeout,
 		session: o.session, passwd: o.passwd, readWrite: o.session != 0,
-		watches: newWatches(), adding: map[watchKey]int{},
+		watches: newWatches(), adding: map[watchKey]int{}, failed: map[string]int{},
 	}
 	c.watches.rel = c.rel
 	c.clock.born = c.born
