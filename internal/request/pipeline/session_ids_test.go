@@ -6,9 +6,10 @@ import (
 	"testing"
 
 	"paddock/internal/security/acl"
+	"paddock/internal/test/testutil"
 )
 
-// The counter repeats if the clock is set back, and when it wraps.
+// The counter may reach the values of an earlier run, and repeats when it wraps.
 func TestBoundIDsSkipLiveSessions(t *testing.T) {
 	r := newRig(t, nil)
 	r.p.opt.ACL.SetSubtrees([]string{"/*"})
@@ -23,4 +24,24 @@ func TestBoundIDsSkipLiveSessions(t *testing.T) {
 			t.Errorf("at the counter %d, two clients share a session", again)
 		}
 	}
+}
+
+// An id has room only for the lowest byte of the server's id.
+func TestServersThatStartTogetherIssueDistinctBoundIDs(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
+		issued := map[int64]int64{}
+		for _, server := range []int64{266, 522} {
+			r := newRig(t, func(o *Options) { o.ServerID = server })
+			r.p.opt.ACL.SetSubtrees([]string{"/*"})
+			c := r.p.NewClient(nil, "127.0.0.1:1", "127.0.0.1")
+			c.ids.Store(&[]acl.ID{{Scheme: acl.X509, ID: "CN=shop"}})
+			for range 100 {
+				id := r.p.newSessionID(c)
+				if other, ok := issued[id]; ok {
+					t.Fatalf("the servers %d and %d both issue %#x", other, server, id)
+				}
+				issued[id] = server
+			}
+		}
+	})
 }
