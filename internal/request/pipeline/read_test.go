@@ -9,7 +9,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"paddock/internal/request/query"
 	"paddock/internal/test/testutil"
@@ -173,6 +175,35 @@ func TestLargeAnswersWait(t *testing.T) {
 		if n := r.p.budget.Used(); n != 0 {
 			t.Errorf("%d bytes are still counted", n)
 		}
+	})
+}
+
+// A directory that many clients watch often grows while they wait for its listing.
+func TestGrownResponseKeepsItsTurn(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
+		r := newRig(t, func(o *Options) { o.OutSum = 1_000_000 })
+		writer, a, b := r.connect(), r.connect(), r.connect()
+		writer.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, 400_000), ACL: everyone})
+		var served atomic.Int32
+		waiters := []*peer{r.connect(), r.connect()}
+		for _, w := range slices.Concat([]*peer{a, b}, waiters) {
+			go func() {
+				w.send(proto.OpGetData, &proto.PathWatch{Path: "/large"})
+				w.end()
+				served.Add(1)
+			}()
+			synctest.Wait()
+		}
+		writer.ask(proto.OpSetData, set("/large", strings.Repeat("x", 410_000), -1).rec)
+		a.read()
+		if synctest.Wait(); served.Load() != 3 || waiters[0].c.out.Idle() {
+			t.Errorf("%d clients are served; the first waiter is: %t", served.Load(), !waiters[0].c.out.Idle())
+		}
+		if n := r.p.counts.MemoryWaits.Load(); n != 2 {
+			t.Errorf("two clients have waited %d times", n)
+		}
+		b.read()
+		synctest.Wait()
 	})
 }
 

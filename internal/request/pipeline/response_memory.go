@@ -15,6 +15,7 @@ func (work *deferredWork) reserve(c *Client) bool {
 	ok := work.needs == 0 || srv.budget.TryReserve(work.needs)
 	if !ok {
 		srv.counts.MemoryWaits.Add(1)
+		work.needs += work.needs / 8 // a response that outgrows its reservation during the wait must queue again
 		ok = srv.budget.Reserve(work.needs, func() bool {
 			if srv.now()-since > stalledAfter {
 				srv.disconnectStalled(c.maxSilence())

@@ -9,7 +9,6 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // Small is how many bytes each connection may have queued without asking the Budget.
@@ -30,7 +29,7 @@ type Budget struct {
 	known   atomic.Int64 // the last result of Capacity, which takes a lock of the runtime
 	written sync.Pool    // of weak.Pointer[Buffer]; see recycle
 
-	freed atomic.Pointer[chan struct{}] // closed when used falls; nil while no goroutine waits
+	line line // the calls of Reserve
 }
 
 // NewBudget returns a Budget of limit bytes. 0 means no limit.
@@ -90,46 +89,39 @@ func (b *Budget) overdrawnBy(n int) bool {
 }
 
 func (b *Budget) add(n int64) {
-	if b.used.Add(n); n < 0 {
-		if freed := b.freed.Swap(nil); freed != nil {
-			close(*freed)
-		}
+	b.used.Add(n)
+	if n < 0 && b.line.length.Load() > 0 {
+		b.line.mu.Lock()
+		defer b.line.mu.Unlock()
+		b.admit()
 	}
 }
 
-// TryReserve reserves n bytes if they fit, if nothing else is counted, or if they are free again.
+// TryReserve reserves n bytes if they are free again. Otherwise it does so only if no call of Reserve waits, and
+// they fit or nothing else is counted.
 func (b *Budget) TryReserve(n int64) bool {
+	return b.takeFree(n) || b.line.length.Load() == 0 && b.take(n, b.Capacity())
+}
+
+// takeFree reserves n bytes if a reply of that size needs no reservation now.
+func (b *Budget) takeFree(n int64) bool {
 	free := n <= b.Free()
+	if free {
+		b.used.Add(b.share(n))
+	}
+	return free
+}
+
+// take reserves n bytes if they fit into capacity, or if nothing else is counted.
+func (b *Budget) take(n, capacity int64) bool {
 	n = b.share(n)
 	for {
 		used := b.used.Load()
-		if !free && used > 0 && used+n > b.Capacity() {
+		if used > 0 && used+n > capacity {
 			return false
 		}
 		if b.used.CompareAndSwap(used, used+n) {
 			return true
-		}
-	}
-}
-
-// Reserve waits until it can reserve n bytes. It calls wanted at least once a second,
-// and gives up when that returns false.
-func (b *Budget) Reserve(n int64, wanted func() bool) bool {
-	for {
-		fresh := make(chan struct{})
-		b.freed.CompareAndSwap(nil, &fresh)
-		freed := b.freed.Load() // before the try, so that no release is missed
-		if b.TryReserve(n) {
-			return true
-		}
-		if freed != nil {
-			select {
-			case <-*freed:
-			case <-time.After(time.Second):
-			}
-		}
-		if !wanted() {
-			return false
 		}
 	}
 }
