@@ -82,6 +82,7 @@ public class CuratorPeer {
             case "read" -> new Locker(new InterProcessReadWriteLock(client, path).readLock());
             case "write" -> new Locker(new InterProcessReadWriteLock(client, path).writeLock());
             case "semaphore" -> new InterProcessSemaphoreV2(client, path, 2).acquire();
+            case "semaphore-mutex" -> new Locker(new InterProcessSemaphoreMutex(client, path));
             case "selector" -> select(path);
             case "latch" -> {
                 var latch = new LeaderLatch(client, path, "curator");

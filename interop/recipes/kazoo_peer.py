@@ -51,8 +51,8 @@ class Peer:
             barrier.enter()
             self.stay()
             barrier.leave()
-        elif kind == "semaphore":
-            with c.Semaphore(path, "kazoo", max_leases=2):
+        elif kind in ("semaphore", "semaphore-mutex"):
+            with c.Semaphore(path, "kazoo", max_leases=2 if kind == "semaphore" else 1):
                 self.stay()
         else:
             with {"lock": c.Lock, "read": c.ReadLock, "write": c.WriteLock}[kind](path):

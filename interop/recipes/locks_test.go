@@ -140,6 +140,37 @@ func TestLeaderLatch(t *testing.T) {
 	})
 }
 
+func TestLatchLock(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		handOver(t, c, p, "latch", path, path, holding(recipes.NewLatchLock(c, path, p.options()...).Acquire))
+	})
+}
+
+func TestSemaphoreMutex(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
+		guard := path + map[recipes.Layout]string{recipes.Curator: "/locks", recipes.Kazoo: "-__lock__"}[p.layout]
+		handOver(t, c, p, "semaphore-mutex", path, guard, holding(recipes.NewSemaphore(c, path, 1, p.options()...).Acquire))
+	})
+}
+
+// Of the peers' recipes, only InterProcessMutex and LeaderSelector respect the default lock.
+func TestLockRefusesRecipesThatIgnoreIt(t *testing.T) {
+	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, root string) {
+		for _, kind := range []string{"lock", "selector", "latch", "read", "write", "semaphore", "semaphore-mutex"} {
+			path, want := root+"/"+kind, recipes.ErrMalformed
+			if p.layout == recipes.Curator && (kind == "lock" || kind == "selector") {
+				want = recipes.ErrBusy
+			}
+			p.do("join", kind, path)
+			p.do("await")
+			if _, err := recipes.NewLock(c, path).TryAcquire(deadline(t)); !errors.Is(err, want) {
+				t.Errorf("beside %s: %v, want %v", kind, err, want)
+			}
+			p.do("leave")
+		}
+	})
+}
+
 func TestLeaderSelector(t *testing.T) {
 	resigned := errors.New("resigned")
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {

@@ -38,6 +38,7 @@ func (b base) contend(ctx context.Context, m contender.Marker, wait bool) (grant
 		}
 		g, err := b.awaitTurn(ctx, path, wait)
 		if err == errRemoved {
+			b.joined = true
 			continue
 		}
 		if err != nil {
@@ -48,7 +49,8 @@ func (b base) contend(ctx context.Context, m contender.Marker, wait bool) (grant
 }
 
 // awaitTurn watches only the nearest blocker, so that a release wakes no caller
-// that must go on waiting.
+// that must go on waiting. It refuses another family only when the caller first
+// joins: a newcomer with the wrong layout must not end those that were there before.
 func (b base) awaitTurn(ctx context.Context, path string, wait bool) (grant, error) {
 	_, name := split(path)
 	own, ok := contender.Parse(name)
@@ -68,7 +70,13 @@ func (b base) awaitTurn(ctx context.Context, path string, wait bool) (grant, err
 			return grant{}, err
 		case !slices.Contains(names, name):
 			return grant{}, errRemoved
-		case b.inLine != nil:
+		case !b.joined:
+			if err := b.checkFamily(ctx, own.Family(), names); err != nil {
+				return grant{}, err
+			}
+			b.joined = true
+		}
+		if b.inLine != nil {
 			b.inLine()
 		}
 		switch {

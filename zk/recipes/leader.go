@@ -28,13 +28,14 @@ func NewLeaderSelector(c *zk.Client, path string, opts ...Option) *LeaderSelecto
 //
 // Run returns when ctx is done, the client stops, the server rejects a request, or lead
 // returns an error without having lost the leadership, even if it has released the Hold.
-// It always returns a non-nil error.
+// It always returns a non-nil error. When it first joins, it refuses another layout as a [Lock] does.
 // Call it inside [Connector.Run] to continue in a new session.
 func (s *LeaderSelector) Run(ctx context.Context, lead func(context.Context, *Hold) error) error {
 	for {
 		if err := s.term(ctx, lead); err != nil {
 			return err
 		}
+		s = &LeaderSelector{s.lock.rejoining()}
 	}
 }
 
@@ -67,7 +68,7 @@ func (s *LeaderSelector) term(ctx context.Context, lead func(context.Context, *H
 //
 // As soon as its leadership can no longer be guaranteed, the latch resigns and rejoins
 // the election. Use a [LeaderSelector] if the next leader should wait for your work to
-// stop.
+// stop. When a latch first joins, it refuses another layout as a [Lock] does.
 type LeaderLatch struct {
 	task task
 
@@ -102,6 +103,7 @@ func JoinElection(ctx context.Context, conn *Connector, path string, opts ...Opt
 }
 
 func (l *LeaderLatch) stand(ctx context.Context, b base) error {
+	b.joined = l.task.started
 	b.inLine = func() { l.task.report(nil) }
 	selector := LeaderSelector{&Lock{[]base{b}, contender.Latch}}
 	return selector.Run(ctx, l.lead)

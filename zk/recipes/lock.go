@@ -17,6 +17,9 @@ var ErrBusy = errors.New("recipes: held or awaited by another caller")
 // A Lock is a fair distributed lock: callers acquire it in arrival order. It is safe for
 // concurrent use. Like a sync.Mutex it is not reentrant, so goroutines that share a
 // client also exclude each other.
+//
+// Curator and kazoo ignore a caller of another recipe or [Layout] on their path. So a call
+// that finds one when it joins the line returns [ErrMalformed], and names the recipe to use.
 type Lock struct {
 	dirs   []base // in the order of locking
 	marker contender.Marker
@@ -38,6 +41,12 @@ func NewReadLock(c *zk.Client, path string, opts ...Option) *Lock {
 // compatible with Curator's InterProcessReadWriteLock, or kazoo's ReadLock and WriteLock.
 func NewWriteLock(c *zk.Client, path string, opts ...Option) *Lock {
 	return &Lock{[]base{newBase(c, path, opts)}, contender.Write}
+}
+
+// NewLatchLock returns the exclusive lock that the leader of a [LeaderLatch] at path holds.
+// It is compatible with Curator's LeaderLatch or kazoo's Election.
+func NewLatchLock(c *zk.Client, path string, opts ...Option) *Lock {
+	return &Lock{[]base{newBase(c, path, opts)}, contender.Latch}
 }
 
 // NewMultiLock returns a lock that combines the exclusive locks at paths. Its fencing
@@ -76,7 +85,17 @@ func (l *Lock) acquire(ctx context.Context, wait bool) (*Hold, error) {
 		if err != errRemoved {
 			return nil, err
 		}
+		l = l.rejoining()
 	}
+}
+
+// rejoining returns a copy of l for a caller that has been in its lines before.
+func (l *Lock) rejoining() *Lock {
+	dirs := slices.Clone(l.dirs)
+	for i := range dirs {
+		dirs[i].joined = true
+	}
+	return &Lock{dirs, l.marker}
 }
 
 // contendAll returns the grants that it has got, even if it fails.
@@ -90,7 +109,9 @@ func (l *Lock) contendAll(ctx context.Context, wait bool) (grants []grant, err e
 	}
 	// An earlier lock may have been broken during the wait for a later one.
 	for i, g := range grants[:len(grants)-1] {
-		if _, err := l.dirs[i].awaitTurn(ctx, g.path, wait); err != nil {
+		dir := l.dirs[i]
+		dir.joined = true
+		if _, err := dir.awaitTurn(ctx, g.path, wait); err != nil {
 			return grants, err
 		}
 	}

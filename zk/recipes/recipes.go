@@ -79,6 +79,7 @@ type base struct {
 	home string // the recipe's own directory, which holds no data of others
 	options
 
+	joined bool   // the contender has been in the line before, so it does not refuse another family
 	inLine func() // if set, is called whenever a contender has seen its znode in the line
 }
 

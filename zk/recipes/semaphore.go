@@ -34,7 +34,7 @@ const kazooGuard = "-__lock__"
 // NewSemaphore returns the semaphore at path, which admits up to limit holders. All its
 // users must pass the same limit. Only the [Kazoo] layout enforces this: it stores the
 // limit, and Acquire fails on a mismatch. Acquire returns [ErrMalformed] if it finds a
-// holder that uses a different [Layout]. It also fails if limit is less than 1.
+// holder that uses a different [Layout], or a lock at path. It also fails if limit is less than 1.
 func NewSemaphore(c *zk.Client, path string, limit int, opts ...Option) *Semaphore {
 	b := newBase(c, path, opts)
 	if b.layout == Kazoo {
@@ -156,26 +156,15 @@ func (s *Semaphore) awaitAtMost(ctx context.Context, n int, wait bool) (names []
 	return names, stat, ignore(err, zk.ErrNoNode)
 }
 
-// checkLayout fails if the other layout has leases, which this one does not count. The caller has
-// made its lease, so of two callers at least one sees the other.
+// checkLayout fails if the path has callers of another family, which this one does not count.
 func (s *Semaphore) checkLayout(ctx context.Context) error {
-	b := s.leases
-	err := Retry(ctx, func() error {
-		if b.layout == Kazoo {
-			stat, _, err := b.c.Exists(ctx, b.child(leasesName))
-			if stat.NumChildren > 0 {
-				return fmt.Errorf("%w: semaphore %s has holders with the layout Curator", ErrMalformed, b.home)
-			}
-			return err
-		}
-		if _, used, err := b.c.Exists(ctx, b.home+kazooGuard); !used {
-			return err
-		}
-		names, err := b.c.Children(ctx, b.home)
-		if slices.ContainsFunc(names, contender.KazooLease.MatchString) {
-			return fmt.Errorf("%w: semaphore %s has holders with the layout Kazoo", ErrMalformed, b.home)
-		}
-		return err
-	})
-	return ignore(err, zk.ErrNoAuth)
+	b, own := s.leases.at(s.leases.home), contender.CuratorSemaphore
+	if b.layout == Kazoo {
+		own = contender.KazooSemaphore
+	}
+	names, err := b.children(ctx, b.path)
+	if err != nil {
+		return ignore(err, zk.ErrNoAuth)
+	}
+	return b.checkFamily(ctx, own, names)
 }

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"time"
 
+	"paddock/internal/data/contender"
 	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/sys/duration"
 	"paddock/internal/sys/supervise"
@@ -43,6 +44,9 @@ func checkProgram(a *arguments) error {
 		return err
 	}
 	if _, err := waitOf(a); err != nil {
+		return err
+	}
+	if _, err := layoutOf(a); err != nil {
 		return err
 	}
 	_, err := exec.LookPath(a.word(1))
@@ -97,8 +101,17 @@ func runElect(ctx context.Context, s *shell, a *arguments) error {
 		return err
 	}
 	var result error
+	joined, refused := false, false
 	err := conn.Run(ctx, func(c *zk.Client) error {
 		err := s.runHolding(ctx, c, a)
+		if joined && errors.As(err, new(contender.FamilyError)) { // a newcomer must not end a running service
+			if !refused {
+				s.warn("warning: still trying: %v", err)
+			}
+			refused = true
+			return recipes.ErrLost
+		}
+		joined, refused = true, false
 		ran, ok := errors.AsType[statusError](err)
 		switch {
 		case err != nil && !ok:
@@ -166,7 +179,8 @@ func (s *shell) runHolding(ctx context.Context, c *zk.Client, a *arguments) erro
 func (s *shell) acquire(ctx context.Context, c *zk.Client, a *arguments) (*recipes.Hold, error) {
 	path := a.word(0)
 	host, _ := os.Hostname()
-	lock := recipes.NewLock(c, path, recipes.WithID(fmt.Sprintf("%s:%d", host, os.Getpid())))
+	layout, _ := layoutOf(a)
+	lock := layout.newLock(c, path, recipes.WithID(fmt.Sprintf("%s:%d", host, os.Getpid())))
 	take, limited := lock.Acquire, ctx
 	if wait, _ := waitOf(a); wait > 0 {
 		var cancel context.CancelFunc
@@ -181,6 +195,9 @@ func (s *shell) acquire(ctx context.Context, c *zk.Client, a *arguments) (*recip
 		}
 	}
 	h, err := take(limited)
+	if mismatch, ok := errors.AsType[contender.FamilyError](err); ok {
+		return nil, wrongLayout(mismatch)
+	}
 	switch {
 	case err == nil:
 		return h, nil

@@ -140,6 +140,7 @@ func TestLockStatuses(t *testing.T) {
 		{"lock /a -- " + text, exitCannotRun, "", "exec format error"},
 		{"lock /l echo ran", exitFailed, "", "path -- program"},
 		{"lock /l --", exitFailed, "", "path -- program"},
+		{"lock --layout java /l -- true", exitFailed, "", "must be one of curator, curator-latch"},
 		{"lock -t 5 /l -- true", exitFailed, "", "such as 30s"},
 		{"elect l -- true", exitFailed, "", "must start with /"},
 		{"lock /l/ -- true", exitFailed, "", "must not end with /"},
@@ -265,6 +266,70 @@ func TestElectStandsAgain(t *testing.T) {
 	}
 	h.cmd.Process.Signal(syscall.SIGTERM)
 	h.exits(3, "Standing for election again")
+}
+
+func TestLayouts(t *testing.T) {
+	t.Parallel()
+	server := lockServer(t)
+	c, kazoo := server.Connect(), recipes.WithLayout(recipes.Kazoo)
+	run := func(args string) (stdout, stderr string, status int) {
+		return lines(t, "", split(longLease+"-server "+server.Addr()+" "+args+" -- echo ran")...)
+	}
+	holders := map[string]exclusiveLock{
+		"curator":           recipes.NewLock(c, "/curator"),
+		"curator-latch":     recipes.NewLatchLock(c, "/curator-latch"),
+		"curator-write":     recipes.NewReadLock(c, "/curator-write"),
+		"curator-semaphore": recipes.NewSemaphore(c, "/curator-semaphore", 1),
+		"kazoo":             recipes.NewLock(c, "/kazoo", kazoo),
+	}
+	for name, lock := range holders {
+		h, err := lock.Acquire(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for other := range holders {
+			args, want, text := "lock -t 0 --layout "+other+" /"+name, exitFailed, "Use --layout "+name+"."
+			if other == name {
+				want, text = exitBusy, "Did not get"
+			}
+			if stdout, stderr, status := run(args); status != want || stdout != "" || !strings.Contains(stderr, text) {
+				t.Errorf("%s: status %d, %q, %q", args, status, stdout, stderr)
+			}
+		}
+		h.Release(t.Context())
+		if stdout, stderr, status := run("elect --layout " + name + " /" + name); status != exitOK || stdout != "ran\n" {
+			t.Errorf("elect with %s: status %d, %q, %q", name, status, stdout, stderr)
+		}
+	}
+	if _, err := recipes.NewSemaphore(c, "/s", 2, kazoo).Acquire(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	stdout, stderr, status := run("elect /s")
+	if status != exitFailed || stdout != "" || !strings.Contains(stderr, "Use another path") {
+		t.Errorf("beside kazoo's semaphore: status %d, %q, %q", status, stdout, stderr)
+	}
+}
+
+func TestElectOutlastsANewcomerOfAnotherLayout(t *testing.T) {
+	t.Parallel()
+	server := lockServer(t)
+	c := server.Connect()
+	h := startHolder(t, server.Addr(), longLease+"elect", willing)
+	h.runs(1)
+	names, err := c.Children(t.Context(), "/l")
+	if err != nil || len(names) != 1 {
+		t.Fatal(names, err)
+	}
+	newcomer, err := c.Create(t.Context(), "/l/a__lock__", nil, zk.OpenACL, zk.Ephemeral|zk.Sequential)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Delete(t.Context(), "/l/"+names[0], zk.AnyVersion)
+	h.out.Await(t, "still trying")
+	c.Delete(t.Context(), newcomer, zk.AnyVersion)
+	h.runs(2)
+	h.cmd.Process.Signal(syscall.SIGTERM)
+	h.exits(3, "Use --layout kazoo")
 }
 
 // The first server grants a short session, so that the lease soon ends without it. If a stall

@@ -28,6 +28,9 @@ var (
 	Read  = Marker{Curator: "__READ__", Kazoo: "__rlock__", Shared: true}
 )
 
+// CuratorLease matches the name of a lease of Curator's semaphore.
+var CuratorLease = regexp.MustCompile(`lease-\d{10}$`)
+
 // KazooLease matches the name of a holder of kazoo's semaphore.
 var KazooLease = regexp.MustCompile(`^[0-9a-f]{32}$`)
 

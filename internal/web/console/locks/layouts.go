@@ -23,10 +23,7 @@ const (
 	claimsSuffix = "-locks"    // of the claims beside a queue of zk/recipes
 )
 
-var (
-	curatorLease = regexp.MustCompile(`lease-\d{10}$`)
-	queueItem    = regexp.MustCompile(`^(queue-.*|qn-|entry-\d{3}-)\d{10}$`)
-)
+var queueItem = regexp.MustCompile(`^(queue-.*|qn-|entry-\d{3}-)\d{10}$`)
 
 // recognize returns the recipe at dir, whose children are the sorted names, or nil. It returns nil
 // too for a directory that is a part of the recipe beside it.
@@ -118,7 +115,7 @@ func (r reader) waiters(guard string) (group, error) {
 func (r reader) curatorSemaphore(dir string) (*Lock, error) {
 	leases := subtree.Join(dir, "leases")
 	names, err := r.list(leases)
-	if err != nil || len(names) == 0 || !curatorLease.MatchString(names[0]) {
+	if err != nil || len(names) == 0 || !contender.CuratorLease.MatchString(names[0]) {
 		return nil, err
 	}
 	waiters, err := r.waiters(subtree.Join(dir, "locks"))
