@@ -99,6 +99,11 @@ func (f Facts) leavesLogsBehind() bool {
 	return f.Data.HasSnapshot && f.FormerLogs.NewestLog > f.Logs.NewestLog
 }
 
+// hasLogsTwice reports whether both directories have logs. They may be of two histories, and have the same names.
+func (f Facts) hasLogsTwice() bool {
+	return f.mixedUp() && len(f.Data.Logs) > 0 && len(f.Logs.Logs) > 0
+}
+
 // mixedUp reports whether logs are in the snapshot directory, or the reverse. The server would start without them.
 func (f Facts) mixedUp() bool {
 	separate := Files(f.Data.Dir) != Files(f.Logs.Dir)

@@ -26,6 +26,7 @@ const (
 	guarded = member + " /d/myid=1~needs~members.managed:~the~members~are~[1]~[]\n"
 	noLogs  = "/d/version-2/snapshot.0 /d/version-2/snapshot.5"
 	noted   = ` /d/.paddock.server={"dataDir":"/d","dataLogDir":"/wal"}`
+	beside  = ` /d/.paddock.server={"dataDir":"/d","dataLogDir":"/d"}`
 )
 
 // slips has a row for each state that operators, crashes and mounts leave. The words in when change the defaults
@@ -82,6 +83,8 @@ var slips = []struct{ name, files, when string }{
 	{"a lone snapshot in another image's directory", "/d/version-2/snapshot.5", "one-dir container usual-logs"},
 	{"dataLogDir changed before the first write", noLogs + noted + " /wal/version-2/", "one-dir container"},
 	{"dataLogDir set, and the logs not moved", "/d/version-2/snapshot.0 /d/version-2/log.1", ""},
+	{"a lost log volume has returned", single + " /d/version-2/log.1", "container"},
+	{"a lost log volume has returned, with earlier logs", single + " /d/version-2/log.9" + beside, ""},
 	{"dataDir and dataLogDir swapped", "/l/version-2/snapshot.0 /d/version-2/log.1", ""},
 	{"a directory that cannot be listed", single, "unlisted"},
 	{"logs that cannot be listed are not lost", noLogs + noted, "container served logs-unlisted"},
@@ -105,7 +108,8 @@ var slips = []struct{ name, files, when string }{
 	{"myid is mounted, clients may reconfigure, and the volume is lost", "/d/myid=1", "member managed myid-fixed reconfig not-found"},
 }
 
-func decide(t *testing.T, files, when string) Decision {
+// diskWith returns a disk that has the files, in the notation of slips.
+func diskWith(t *testing.T, files string) *vfs.Mem {
 	mem := vfs.NewMem()
 	for file := range strings.SplitSeq(files, " ") {
 		name, text, _ := strings.Cut(file, "=")
@@ -117,6 +121,11 @@ func decide(t *testing.T, files, when string) Decision {
 			must(t, vfs.WriteFileAtomic(mem, name, []byte(strings.ReplaceAll(text, "~", " "))))
 		}
 	}
+	return mem
+}
+
+func decide(t *testing.T, files, when string) Decision {
+	mem := diskWith(t, files)
 	f := Inspect(mem, "/d", "/l")
 	c := Config{Standalone: true, AutocreateDB: true, BootstrapAllowed: true}
 	var fixedList string

@@ -38,23 +38,15 @@ type Facts struct {
 // Inspect looks at a server's directories. It changes nothing, and reads no snapshot and no log.
 func Inspect(fsys vfs.FS, dataDir, logDir string) Facts {
 	f := Facts{Data: InspectPlace(fsys, dataDir), Logs: InspectPlace(fsys, logDir), Members: InspectMembers(fsys, dataDir)}
-	f.FormerLogs = inspectFormerLogs(fsys, dataDir, logDir)
+	if noted := FindLogs(fsys, dataDir, logDir).Noted; noted.Dir != "" && !samePath(noted.Dir, logDir) {
+		f.FormerLogs = noted
+	}
 	f.Empty = !f.Data.HasSnapshot && !f.Logs.HasLog
 	f.Initialize, _ = vfs.Exists(fsys, InitializePath(logDir))                                    // the loading reports a failure
 	if text, err := vfs.ReadFile(fsys, filepath.Join(Files(dataDir), CurrentEpoch)); err == nil { // as above
 		f.Joined = strings.TrimSpace(string(text)) != "0"
 	}
 	return f
-}
-
-// inspectFormerLogs returns the zero Place if dataLogDir is unchanged, or if dataDir is a copy. The note in a copy
-// names the original's logs.
-func inspectFormerLogs(fsys vfs.FS, dataDir, logDir string) Place {
-	note, ok := inspectServerNote(fsys, dataDir)
-	if !ok || !samePath(note.DataDir, dataDir) || samePath(note.LogDir, logDir) {
-		return Place{}
-	}
-	return InspectPlace(fsys, note.LogDir)
 }
 
 func samePath(a, b string) bool {

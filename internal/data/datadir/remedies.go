@@ -73,12 +73,20 @@ func (f Facts) logVolumeLost() Decision {
 }
 
 func (f Facts) logsLeftBehind() Decision {
+	if f.hasLogsTwice() {
+		return f.mixedDirs()
+	}
 	problem := fmt.Errorf("%w: the last start had dataLogDir=%s, which has later logs than %s", ErrVolumes, f.FormerLogs.Dir, f.Logs.Dir)
 	giveUp := "remove " + ServerNotePath(f.Data.Dir)
 	if f.Container.LastStart != nil {
 		giveUp = "set " + f.acceptLoss()
 	}
-	return refusal(LogsLeftBehind, problem, "; ", fmt.Sprintf("set that dataLogDir again, or move its logs to %s; to start without their writes, %s", Files(f.Logs.Dir), giveUp))
+	move := "move its logs to " + Files(f.Logs.Dir)
+	if len(f.Logs.Logs) > 0 { // a move could overwrite them, or mix two histories
+		move = "set the logs in " + Files(f.Logs.Dir) + " aside and put its logs in their place"
+	}
+	remedy := "set that dataLogDir again, or " + move + "; to start without their writes, " + giveUp
+	return refusal(LogsLeftBehind, problem, "; ", remedy)
 }
 
 // acceptLoss returns the setting that gives up lost logs. A container may have no shell, and exits before one could start.
@@ -128,10 +136,28 @@ func (f Facts) mixedDirs() Decision {
 		d.serverReports = true
 		return d
 	}
-	if len(f.Logs.Snapshots) > 0 {
+	switch {
+	case f.hasLogsTwice():
+		return f.logsTwice()
+	case len(f.Logs.Snapshots) > 0:
 		return misplaced(f.Logs.Snapshots[0], "snapshot", f.Logs, f.Data)
 	}
 	return misplaced(f.Data.Logs[0], "log", f.Data, f.Logs)
+}
+
+// logsTwice refuses before a container's server is created, or the zoo.cfg of that start would win over the variable.
+func (f Facts) logsTwice() Decision {
+	setting := "dataLogDir"
+	if f.Container.LastStart != nil {
+		setting = "dataLogDir (ZOO_DATA_LOG_DIR)"
+	}
+	problem := fmt.Errorf("%w: both %s and %s have logs, which may belong to different histories",
+		ErrMixedDirs, Files(f.Data.Dir), Files(f.Logs.Dir))
+	d := refusal(MixedDirs, problem, "; ", fmt.Sprintf("do not merge them, but choose one: point %s to %s, "+
+		"or keep %s and set aside the logs in %s, together with the snapshots that were written since the first of them",
+		setting, f.Data.Dir, f.Logs.Dir, Files(f.Data.Dir)))
+	d.serverReports = f.Container.LastStart == nil
+	return d
 }
 
 func (f Facts) emptyNotAllowed() Decision {

@@ -47,9 +47,7 @@ func ReadServerNote(dir string) (n ServerNote, here bool) {
 	if json.NewDecoder(f).Decode(&n) != nil {
 		return ServerNote{}, false
 	}
-	named, err1 := os.Stat(n.DataDir)
-	given, err2 := os.Stat(dir)
-	here = err1 == nil && err2 == nil && os.SameFile(named, given)
+	here = sameDir(n.DataDir, dir)
 	if !here || !dirlock.Held(f) {
 		n.Addr, n.SecureAddr = "", ""
 	}

@@ -5,6 +5,7 @@ package past
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -21,9 +22,51 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
-// Locate parses the name of a data directory, "DATADIR,DATALOGDIR", a backup or a zoo.cfg.
+// Locate parses the name of a data directory, "DATADIR,DATALOGDIR", a backup or a zoo.cfg, and finds the logs.
 // The directories need not exist.
 func Locate(name string) (*Files, error) {
+	f, err := parseName(name)
+	if err == nil {
+		f.findLogs()
+	}
+	return f, err
+}
+
+// LocateTarget is like Locate, for directories that get new data. A log directory in name is where the next server
+// will look, so it counts wherever the logs are now.
+func LocateTarget(name string) (*Files, error) {
+	f, err := parseName(name)
+	if err != nil || f.LogDir != "" {
+		return f, err
+	}
+	f.findLogs()
+	if _, err := os.Stat(f.LogDir); errors.Is(err, fs.ErrNotExist) { // the noted directory was lost with its disk
+		f.LogDir = ""
+	}
+	return f, nil
+}
+
+// findLogs corrects LogDir by datadir.FindLogs.
+func (f *Files) findLogs() {
+	var named []string
+	if f.LogDir != "" {
+		// A mistyped directory stays an error. And unlike a server, tools read logs outside version-2.
+		_, err := os.Stat(f.LogDir)
+		loose, _ := fs.Glob(os.DirFS(f.LogDir), "log.*")
+		if err != nil || slices.ContainsFunc(loose, manifest.IsFileName) {
+			return
+		}
+		named = append(named, f.LogDir)
+	}
+	switch found := datadir.FindLogs(vfs.OS, f.home(), named...); {
+	case found.Dir != f.home():
+		f.LogDir = found.Dir
+	case f.LogDir != f.DataDir:
+		f.LogDir = ""
+	}
+}
+
+func parseName(name string) (*Files, error) {
 	f := &Files{DataDir: name}
 	info, err := os.Stat(name)
 	switch base := filepath.Base(name); {
@@ -61,7 +104,7 @@ func LocateFile(name string) (*Files, error) {
 	return locateSource(name)
 }
 
-// locateSource is like Locate, but also takes archives and a snapshot of the admin server. It finds a server's log directory.
+// locateSource is like Locate, but also takes archives and a snapshot of the admin server.
 func locateSource(name string) (*Files, error) {
 	names := []string{name}
 	if _, err := os.Stat(name); err != nil {
@@ -70,16 +113,7 @@ func locateSource(name string) (*Files, error) {
 	if head := sniff(names[0]); isTar(head) || isSnapshot(head) && len(names) == 1 && !hasSiblings(name) {
 		return openArchives(names...)
 	}
-	f, err := Locate(name)
-	if err != nil || f.LogDir != "" {
-		return f, err
-	}
-	// The note is stale if another program has put logs beside the snapshots.
-	logs, _ := fs.Glob(os.DirFS(f.home()), versionDir+"/log.*")
-	if note, here := f.Note(); here && len(logs) == 0 && note.LogDir != note.DataDir {
-		f.LogDir = note.LogDir
-	}
-	return f, nil
+	return Locate(name)
 }
 
 // hasSiblings reports whether a snapshot is a part of a server's files or of a backup. Alone it would be old or fuzzy.
