@@ -220,6 +220,15 @@ func TestComposeWithoutALogVolume(t *testing.T) {
 	p.run(t, "down --volumes")
 
 	up("ZOO_DATA_LOG_DIR=/datalog") // as in the official image and earlier releases
+	p.await(t, "exec zk zkCli.sh create /migrated", "Created /migrated")
+	up("") // Compose reattaches the volume without a name
+	p.await(t, "logs", "set ZOO_DATA_LOG_DIR=/data")
+	p.run(t, "down")
+	up("")
+	p.await(t, "exec zk zkCli.sh ls /", "[migrated, zookeeper]")
+	p.run(t, "down --volumes")
+
+	up("ZOO_DATA_LOG_DIR=/datalog")
 	p.await(t, "exec zk zkCli.sh create /lost", "Created /lost")
 	contains(t, p.run(t, "logs"), "would lose the data in /datalog")
 	p.run(t, "down")

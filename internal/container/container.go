@@ -105,8 +105,8 @@ func (c *Container) load(src config.Source) (*config.Config, error) {
 	return shellenv.LoadConfig(src)
 }
 
-// Decide fails if the server of cfg must not start. Otherwise it restores a backup if one is due, starts
-// recordServed, and returns the options that follow from the container.
+// Decide fails if the server of cfg must not start. Otherwise it moves the logs or restores a backup if
+// that is due, starts recordServed, and returns the options that follow from the container.
 // The caller must call Close once the server has stopped.
 func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Logger) (server.Options, error) {
 	c.owesRecord = c.setup.OwesRecord(cfg)
@@ -119,6 +119,11 @@ func (c *Container) Decide(ctx context.Context, cfg *config.Config, log *slog.Lo
 	decision, err := server.Decide(cfg, facts, log)
 	if err != nil {
 		return server.Options{}, FilesError{c.setup.Refuse(err)}
+	}
+	if decision.Action != datadir.Refuse { // a refused start leaves the volumes as the previous image needs them
+		if err := c.setup.KeepLogs(ctx, cfg, log); err != nil {
+			return server.Options{}, FilesError{err}
+		}
 	}
 	if err := c.beginWithBackup(ctx, cfg, decision, log); err != nil {
 		return server.Options{}, err

@@ -64,6 +64,28 @@ func TestRetention(t *testing.T) {
 	}
 }
 
+func TestRetentionWithAMountedFile(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, tc := range map[string]struct {
+		line, env string
+		want      time.Duration
+	}{
+		"no setting":    {"", "", 3650 * day},
+		"a count":       {"autopurge.snapRetainCount=5", "", 0},
+		"an interval":   {"autopurge.purgeInterval=2", "", day},
+		"a Java option": {"", "JVMFLAGS=-Dzookeeper.autopurge.history=7d", 7 * day},
+	} {
+		file := put(t, filepath.Join(t.TempDir(), "zoo.cfg"), "dataDir=./unused\nclientPort=2181\n"+tc.line)
+		_, cfg, err := load(t, []string{"ZOO_CONF_DIR=" + filepath.Dir(file), tc.env})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if cfg.History != tc.want {
+			t.Errorf("%s: keeps %v, want %v", name, cfg.History, tc.want)
+		}
+	}
+}
+
 // The rows are successive starts with the same volumes.
 func TestPrepareKeepsFiles(t *testing.T) {
 	conf, data := filepath.Join(t.TempDir(), "conf"), filepath.Join(t.TempDir(), "data")

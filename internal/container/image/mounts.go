@@ -82,6 +82,12 @@ func (s *Setup) endsWithContainer(dir string) bool {
 	return inOwnLayer || anonymousVolume.MatchString(m.source) || imageVolume.MatchString(m.source)
 }
 
+// losesLogs reports whether the next container would get the volume of dataDir, but not logDir.
+func (s *Setup) losesLogs(dataDir, logDir string) bool {
+	onLastingVolume := s.mountOf(dataDir).isVolume() && !s.endsWithContainer(dataDir) && !s.IsTemporary(dataDir)
+	return onLastingVolume && s.endsWithContainer(logDir)
+}
+
 // warnOfAnonymousVolumes adds a warning if the next container of a Compose service would not get one of dirs.
 func (s *Setup) warnOfAnonymousVolumes(dirs ...string) {
 	var points []string

@@ -99,6 +99,9 @@ func (s *Setup) Get(name string) string { return s.vars[name] }
 
 // Prepare writes the files that are missing, and returns the path of zoo.cfg. It adds to Warnings.
 func (s *Setup) Prepare() (string, error) {
+	if err := s.resumeMove(); err != nil {
+		return "", err
+	}
 	if err := s.checkVolumes(); err != nil {
 		return "", err
 	}
@@ -113,15 +116,19 @@ func (s *Setup) Prepare() (string, error) {
 			return "", err
 		}
 	}
-	var lines []string
+	_, err := os.Stat(ConfigFile(s.Get))
+	s.wrote = errors.Is(err, os.ErrNotExist)
+	return Prepare(s.lasting, s.moreLines()...)
+}
+
+// moreLines returns the lines of zoo.cfg that the other images' variables add.
+func (s *Setup) moreLines() (lines []string) {
 	for _, key := range slices.Sorted(maps.Keys(s.keys)) {
 		if !config.IsSecret(key) {
 			lines = append(lines, key+"="+escape(s.keys[key].value))
 		}
 	}
-	_, err := os.Stat(ConfigFile(s.Get))
-	s.wrote = errors.Is(err, os.ErrNotExist)
-	return Prepare(s.lasting, lines...)
+	return lines
 }
 
 // Check returns an error if the server of cfg, which is loaded from Prepare's file, would be more open than
@@ -153,6 +160,10 @@ func (s *Setup) Refuse(reason error) error {
 // them, so that they hold beside an older or a mounted file. Passwords are only here.
 func (s *Setup) Defaults() map[string]string {
 	defaults := Defaults(s.Get)
+	file, _ := config.ReadKeys(ConfigFile(s.Get)) // the server reports a file that it cannot read
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(file)), isRetentionKey) {
+		defaults[historyKey] = imageHistory
+	}
 	for key, from := range s.asked() {
 		if applies(key, from) {
 			defaults[key] = from.value

@@ -40,7 +40,7 @@ func (s *Setup) checkVolumes() error {
 	own := s.ownKeys()
 	fromEnv := DataDir(s.Get)
 	data := filepath.Clean(cmp.Or(own["dataDir"], fromEnv))
-	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"], defaultLogDir))
+	logs := filepath.Clean(cmp.Or(own["dataLogDir"], s.vars["ZOO_DATA_LOG_DIR"]))
 	facts := datadir.Inspect(s.disk(), data, logs)
 	facts.Container.OtherSnapshots, facts.Container.OtherLogs = s.findOthers(data, logs)
 	facts.Container.Anonymous = s.findAnonymous()
@@ -48,16 +48,23 @@ func (s *Setup) checkVolumes() error {
 	if d.Case == datadir.MayReplaceConfluent {
 		s.Warnings = append(s.Warnings, d.Problem+". "+d.Remedy)
 	}
-	if len(facts.Data.Snapshots) == 0 {
+	if len(facts.Data.Snapshots) == 0 && !s.losesLogs(data, logs) { // KeepLogs warns of that at every start
 		s.warnOfAnonymousVolumes(data, logs)
 	}
 	return d.Err
 }
 
 // acceptLoss gives up lost logs if ZOO_ACCEPT_LOSS has the code that a refusal has named. It then adds to Warnings.
+// A restore that has never served has no logs to lose, and needs no code.
 func (s *Setup) acceptLoss(cfg *config.Config) error {
 	facts := s.inspect(cfg)
-	if !facts.LacksLogs() || s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {
+	if !facts.LacksLogs() {
+		return nil
+	}
+	if datadir.IsUnusedRestore(s.root + cfg.DataDir) {
+		return datadir.GiveUpLogs(s.root+cfg.DataDir, s.root+cfg.DataLogDir)
+	}
+	if s.vars["ZOO_ACCEPT_LOSS"] != facts.Container.LastStart.Code {
 		return nil
 	}
 	if err := datadir.GiveUpLogs(s.root+cfg.DataDir, s.root+cfg.DataLogDir); err != nil {
