@@ -149,7 +149,8 @@ func TestLatchLock(t *testing.T) {
 func TestSemaphoreMutex(t *testing.T) {
 	eachPeer(t, func(t *testing.T, c *zk.Client, p *peer, path string) {
 		guard := path + map[recipes.Layout]string{recipes.Curator: "/locks", recipes.Kazoo: "-__lock__"}[p.layout]
-		handOver(t, c, p, "semaphore-mutex", path, guard, holding(recipes.NewSemaphore(c, path, 1, p.options()...).Acquire))
+		lease := holding(recipes.NewSemaphore(c, path, 1, p.options()...).Acquire)
+		handOver(t, c, p, "semaphore-mutex", path, guard, lease)
 	})
 }
 

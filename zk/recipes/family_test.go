@@ -4,6 +4,7 @@ package recipes
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,8 @@ func TestLocksRefuseAnotherFamily(t *testing.T) {
 		make         func(*zk.Client) acquirer
 	}{
 		{"lock", "NewLock or", false, func(c *zk.Client) acquirer { return NewLock(c, "/l") }},
-		{"multi-lock", "NewLock or", false, func(c *zk.Client) acquirer { return NewMultiLock(c, []string{"/a", "/l"}) }},
+		{"multi-lock", "NewLock or", false,
+			func(c *zk.Client) acquirer { return NewMultiLock(c, []string{"/a", "/l"}) }},
 		{"latch", "NewLeaderLatch", false, func(c *zk.Client) acquirer { return NewLatchLock(c, "/l") }},
 		{"read", "NewReadLock", true, func(c *zk.Client) acquirer { return NewReadLock(c, "/l") }},
 		{"write", "NewReadLock", false, func(c *zk.Client) acquirer { return NewWriteLock(c, "/l") }},
@@ -53,7 +55,7 @@ func TestLocksRefuseAnotherFamily(t *testing.T) {
 					}
 					_, err := second.make(c).Acquire(w.within(time.Minute))
 					w.failsWith(err, ErrMalformed)
-					if left := w.ephemerals(c); !strings.Contains(err.Error(), first.advice) || len(left) > 0 {
+					if left := w.ephemerals(c); !strings.Contains(fmt.Sprint(err), first.advice) || len(left) > 0 {
 						w.t.Errorf("%s: %v; it leaves %q", second.name, err, left)
 					}
 				}
