@@ -4,6 +4,8 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -46,15 +48,29 @@ readiness.`,
 				}
 				return errors.New("") // the line says why
 			case secure != "": // a handshake would need a client's certificate
-				c, err := net.DialTimeout("tcp", secure, healthTime)
-				if err != nil {
-					return err
-				}
-				return c.Close()
+				return awaitHangUp(secure)
 			}
 			return errors.New("the server has no client port")
 		},
 	}
+}
+
+// awaitHangUp ends a new connection, and waits until the server ends it too. The kernel also accepts connections
+// for a frozen process, but does not close them.
+func awaitHangUp(addr string) error {
+	c, err := net.DialTimeout("tcp", addr, healthTime)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := c.SetDeadline(time.Now().Add(healthTime)); err != nil {
+		return err
+	}
+	_ = c.(*net.TCPConn).CloseWrite() // it fails only if the server has already closed the connection
+	if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
+		return fmt.Errorf("%s accepts connections, but did not respond within %v", addr, healthTime)
+	}
+	return nil
 }
 
 // containerPorts returns the client addresses of the server in this container. An address

@@ -136,6 +136,33 @@ func TestToolsAfterAReconfigToTLSOnly(t *testing.T) {
 	b.expect(0, "0 errors", withTLS("paddock", "doctor", b.dir+"/zoo.cfg", "--skip", "disk")...)
 }
 
+func TestFrozenServerWithOnlyTLSIsUnhealthy(t *testing.T) {
+	t.Parallel()
+	ca := certtest.NewCA(t)
+	keys, trust := ca.Issue("server").KeyStore(certtest.PEM), ca.TrustStore(certtest.PEM)
+	frozen, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, but nobody serves them
+	must(t, err)
+	defer frozen.Close()
+	b := newBox(t)
+	text := fmt.Sprintf("dataDir=%s\nsecureClientPortAddress=127.0.0.1\nsecureClientPort=%d\n"+
+		"ssl.keyStore.location=%s\nssl.trustStore.location=%s\n", b.dir, frozen.Addr().(*net.TCPAddr).Port, keys, trust)
+	must(t, os.WriteFile(b.dir+"/zoo.cfg", []byte(text), 0o600))
+	b.expect(1, "did not respond", "paddock", "container", "health")
+}
+
+func TestLogFollowsAPOSIXZone(t *testing.T) {
+	t.Parallel()
+	port := fmt.Sprint(testport.Free(t))
+	addr := "127.0.0.1:" + port
+	b := newBox(t, "TZ=CST-8", "ZOO_PORT_NUMBER="+port, "ZOO_CFG_clientPortAddress=127.0.0.1")
+	must(t, b.start("paddock", "container").AwaitServing(addr))
+	servertest.Await(t, "the log", func() bool { return strings.Contains(b.log(), "level=INFO") })
+	if log := b.log(); !strings.Contains(log, "+08:00 level=INFO") {
+		t.Errorf("the log has another zone:\n%s", log)
+	}
+	b.expect(0, " CST ", "paddock", "cli", "-server", addr, "stat", "/")
+}
+
 func TestNotReadyWithoutAClientPort(t *testing.T) {
 	t.Parallel()
 	b := newBox(t, "ZOO_SERVERS=server.1=localhost:2888:3888")

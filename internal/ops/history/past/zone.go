@@ -22,6 +22,14 @@ func zoneNamed(name string) (*time.Location, error) {
 	return zone, nil
 }
 
+// SetLocalZone makes time.Local the zone that date(1) uses, so that times are printed as they are parsed. An unknown
+// zone stays UTC. Call it before any goroutine uses the time.
+func SetLocalZone() {
+	if zone, err := localZone(); err == nil {
+		time.Local = zone
+	}
+}
+
 // localZone returns the zone that date(1) uses. time.Local is UTC if TZ is a POSIX rule such as CST-8, or unknown.
 func localZone() (*time.Location, error) {
 	tz := strings.TrimPrefix(os.Getenv("TZ"), ":")
