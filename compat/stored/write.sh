@@ -136,6 +136,24 @@ write_repaired() {
 	store repaired data
 }
 
+# Each start leaves .paddock.started in both directories. stale is the log directory as of the start before the last.
+write_started() {
+	mkdir "$work/started"
+	cd "$work/started"
+	printf '%s\n' dataDir=./data dataLogDir=./log "clientPort=${Z#*:}" admin.enableServer=false >zoo.cfg
+	serve one zoo.cfg
+	wait_for serves
+	fill
+	stop one
+	cp -a log stale
+	serve one zoo.cfg
+	wait_for serves
+	cli set /app two
+	cli export /app "$out/started.json"
+	stop one
+	store started data log stale
+}
+
 # static N VOTER...: starts the member N of a static ensemble.
 static() {
 	local n=$1 voter

@@ -35,8 +35,16 @@ func withThreeLogs(t *testing.T, roles, extra string, current ...int) *cluster {
 	return c
 }
 
+// keepOldestSnapshot makes a member need all of its logs.
+func (c *cluster) keepOldestSnapshot(sid int) {
+	for _, path := range c.snapshots(sid)[1:] {
+		c.must(os.Remove(path))
+	}
+}
+
 func (c *cluster) loseMiddleLog(sids ...int) {
 	for _, sid := range sids {
+		c.keepOldestSnapshot(sid)
 		c.must(os.Remove(c.logs(sid)[1]))
 	}
 }

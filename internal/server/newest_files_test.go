@@ -75,6 +75,7 @@ func TestMissingLogBeforeANewEpochIsRefused(t *testing.T) {
 		c.create(c.connect(c.Leader()), "/after")
 		c.stopAll()
 		c.keepNewestLog(1)
+		c.keepOldestSnapshot(1)
 		err := c.Server(1).Start()
 		if _, isGap := errors.AsType[*storage.GapError](err); !isGap {
 			t.Fatalf("the start returned %v", err)

@@ -254,6 +254,7 @@ func (s *Server) startSingle(opt Options) error {
 		return err
 	}
 	s.single = replica.NewSingle(s.store, s.pipe, replica.Options{Flush: flushOptions(s.cfg), Snapshotter: s.snapshotter, OnFatal: s.fail})
+	s.snapshotter.Serving(func() bool { return s.Recovered.FirstMismatch != 0 })
 	s.pipe.Start(s.single)
 	return nil
 }

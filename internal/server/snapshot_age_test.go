@@ -43,12 +43,16 @@ func TestOldSnapshotIsRenewedOnlyAfterTheSync(t *testing.T) {
 			c.Start(3)
 			c.Leader()
 			time.Sleep(2 * time.Second)
-			if got := c.snapshots(3); len(got) != len(before) {
-				t.Fatalf("the sync changed the snapshots from %q to %q", before, got)
+			if got := c.snapshots(3); len(got) != len(before)+1 {
+				t.Fatalf("the start changed the snapshots from %q to %q, want one more", before, got)
 			}
 
+			logs := c.logs(3)
 			c.create(client, "/after")
-			c.await("a snapshot", func() bool { return len(c.snapshots(3)) == len(before)+1 })
+			c.agree()
+			if got := c.logs(3); !slices.Equal(got, logs) {
+				t.Fatalf("the sync rolled the log for a snapshot: the logs were %q, and are %q", logs, got)
+			}
 			c.Kill(3)
 			c.Start(3)
 			c.has(3, "/before", "/missed", "/after")

@@ -162,7 +162,7 @@ func WriteLineage(fsys vfs.FS, dir string, l lineage.Lineage) error {
 
 // BeginHistory replaces the notes in dir, which has no data yet, by those of a history that begins with origin.
 func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
-	for _, name := range []string{DigestNote, repairedName} {
+	for _, name := range []string{DigestNote, repairedName, startedName} {
 		if err := removeIfThere(fsys, filepath.Join(dir, name)); err != nil {
 			return err
 		}
@@ -174,7 +174,8 @@ func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
 // BeginHistoryReplaces reports whether BeginHistory replaces a file of this name. Such files outlive
 // a removal of version-2/*, and a restore that was interrupted.
 func BeginHistoryReplaces(name string) bool {
-	return strings.HasPrefix(name, LineageFile) || name == DigestNote || name == repairedName
+	mayBeTemporary := strings.HasPrefix(name, LineageFile) || strings.HasPrefix(name, startedName)
+	return mayBeTemporary || name == DigestNote || name == repairedName
 }
 
 // EpochText returns the content of an epoch file: the number, and the markers that belong behind it.

@@ -33,6 +33,16 @@ func TestMembersNoteRoundTrip(t *testing.T) {
 	})
 }
 
+func TestStartedRoundTrip(t *testing.T) {
+	testutil.RoundTrip(t, func(want *Started) Started {
+		m := vfs.NewMem()
+		must(t, m.MkdirAll("/d", 0o755))
+		must(t, want.Write(m, "/d"))
+		got, _ := ReadStarted(m, "/d")
+		return got
+	})
+}
+
 func TestServerNoteRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	testutil.RoundTrip(t, func(want *ServerNote) ServerNote {

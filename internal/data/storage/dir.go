@@ -53,6 +53,10 @@ type Store struct {
 	tail    []TailEntry       // see Tail
 	skipped []SkippedSnapshot // by the last Recover; for Purge
 
+	// The snapshotter uses these two from one goroutine at a time.
+	started    datadir.Started // the marker of this run; zero until a Start has written it
+	unreleased []*logFile      // see releaseLog
+
 	acceptLoss func(first, last proto.Zxid) // see Source.AcceptLoss; nil in a server
 	listed     *Directory                   // see Source.UseListing; nil in a server
 

@@ -93,12 +93,13 @@ func (s *Store) wasOverwritten(log flushed) bool {
 		return false
 	}
 	defer h.Close()
-	lacks := func(want byte, offset int64) bool {
-		var got [1]byte
-		_, err := h.ReadAt(got[:], offset)
-		return got[0] != want && (err == nil || err == io.EOF)
-	}
-	return lacks(logMagic[0], 0) || lacks(endMark, log.end-1)
+	return lacksByte(h, logMagic[0], 0) || lacksByte(h, endMark, log.end-1)
+}
+
+func lacksByte(f io.ReaderAt, want byte, offset int64) bool {
+	var got [1]byte
+	_, err := f.ReadAt(got[:], offset)
+	return got[0] != want && (err == nil || err == io.EOF)
 }
 
 // CheckOwnFiles returns an error if the newest snapshot or log comes from somewhere else, such as a restore.

@@ -36,9 +36,10 @@ type Log struct {
 	dirtySince time.Time // of the first write since the last sync; zero if there is none
 	unlisted   bool      // the file's name is not yet durable
 
+	former []*logFile // also get each batch; see former.go
+
 	backlog               Backlog // since the last snapshot
 	limitTxns, limitBytes int64   // when to take one; 0 = never
-	files                 int     // created since the last snapshot
 	syncs                 SyncStats
 
 	opened    time.Time
@@ -123,22 +124,23 @@ func (l *Log) Append(b *Batch) error {
 	}
 	l.beginIO()
 	defer l.busySince.Store(0)
-	roll := l.beginAppend(b.Last)
-	if roll || l.file == nil || !l.isContinuedBy(b.First) {
-		if err := l.nextFile(b.First); err != nil {
-			return err
-		}
+	abandoned := l.beginAppend(b.Last)
+	if l.file != nil && !l.isContinuedBy(b.First) {
+		l.rollFile()
+	} else if abandoned {
+		l.retireFile()
+	}
+	if err := l.ensureFile(b.First); err != nil {
+		return err
 	}
 	if l.dirtySince.IsZero() {
 		l.dirtySince = time.Now()
 	}
 
-	// A large batch is flushed in pieces, so that a power failure damages no more than
-	// recovery accepts as a torn tail. Pieces end at page boundaries and share no sector.
 	f := l.file
 	end := f.end + int64(len(b.Buf))
 	for at := f.end; at < end; {
-		piece := b.Buf[at-f.end : min((at+flushBytes)/pageSize*pageSize, end)-f.end]
+		piece := nextPiece(b.Buf[at-f.end:], at)
 		f.pad.reserve(end)
 		if n, err := f.WriteAt(piece, at); err != nil || n < len(piece) {
 			if err := l.prepareRetry(cmp.Or(err, io.ErrShortWrite)); err != nil {
@@ -154,10 +156,19 @@ func (l *Log) Append(b *Batch) error {
 			}
 		}
 	}
+	l.appendToFormer(b.Buf)
 	l.store.index.note(f.path, position{b.First, f.end})
 	f.end, l.last = end, b.Last
 	l.backlog.add(b.backlog)
 	return nil
+}
+
+// nextPiece returns how much of the entries to write at an offset before a sync. A large batch is flushed in pieces,
+// so that a power failure damages no more than recovery accepts as a torn tail. Pieces end at page boundaries and
+// share no sector.
+func nextPiece(entries []byte, at int64) []byte {
+	end := (at + flushBytes) / pageSize * pageSize
+	return entries[:min(end-at, int64(len(entries)))]
 }
 
 // beginAppend reports whether the batch that ends at last must start a new file. Each batch either does
@@ -271,14 +282,8 @@ func (l *Log) exceeds(count int64) bool {
 // after the last snapshot.
 func (l *Log) SinceSnapshot() Backlog { return l.backlog }
 
-// Scattered reports whether the log since the last snapshot has so many files that a start
-// would be slow. That happens with many restarts and few writes.
-func (l *Log) Scattered() bool { return l.files > manyFiles }
-
-const manyFiles = 100
-
 func (l *Log) drawLimits() {
-	l.backlog, l.files = Backlog{}, 0
+	l.backlog = Backlog{}
 	draw := func(limit int64) int64 {
 		if limit <= 0 {
 			return 0

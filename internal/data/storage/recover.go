@@ -32,7 +32,7 @@ func (s *Store) Recover(sink Sink) (Recovered, error) {
 		return r.out, err
 	}
 	s.Meters().Recovery.Took(r.out.Took)
-	return r.out, s.txns.resume(r.out.LastZxid, r.check.backlog, len(r.check.files()))
+	return r.out, s.txns.resume(r.out.LastZxid, r.check.backlog)
 }
 
 // recovery is one run of Recover.

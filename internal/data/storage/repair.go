@@ -25,7 +25,7 @@ type RepairStatus struct {
 }
 
 // AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.
-const AdviceSwitched = "The previous data directory is now stale. To use it again, " +
+const AdviceSwitched = "The previous data directory is stale from the next log rollover at the latest. To use it again, " +
 	"put it back at the configured path while the server is running, " +
 	"or stop the server and copy the current data into it"
 
@@ -56,8 +56,8 @@ func (s *Store) RecreateDirs() (created bool, err error) {
 }
 
 // AbandonLog makes the next Append start a new file. It returns the last zxid that earlier files may contain.
-// Once that zxid is durable, release closes the open file, which frees its space if it was deleted.
-// Any goroutine may call both.
+// Once that zxid is durable, release closes the open file, which frees its space if it was deleted. A file that
+// was only moved stays open as a former log. Both may run concurrently with the Log's goroutine.
 func (s *Store) AbandonLog() (last proto.Zxid, release func(), err error) {
 	// A log that cannot be created would stop the server, which has the only current data.
 	for _, dir := range []string{s.logDir, s.snapDir} {
@@ -71,7 +71,7 @@ func (s *Store) AbandonLog() (last proto.Zxid, release func(), err error) {
 	open := s.txns.flushed.file
 	release = func() {
 		if open != nil {
-			s.endFile(open)
+			s.releaseLog(open)
 		}
 	}
 	return s.txns.appending, release, nil
@@ -86,6 +86,9 @@ func (s *Store) FinishRepair(abandoned, snapshot proto.Zxid) error {
 		return err
 	}
 	if err := s.RewriteMarkers(snapshot); err != nil {
+		return err
+	}
+	if err := s.renewStarted(); err != nil {
 		return err
 	}
 	s.files.forgetLogs(abandoned)

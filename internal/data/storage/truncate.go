@@ -46,7 +46,7 @@ func (s *Store) Truncate(z proto.Zxid) (last proto.Zxid, err error) {
 		return 0, s.txns.fail(fmt.Errorf("storage: truncating the log after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("truncated the log", "after", z, "last", t.last, "logs", len(t.logs), "snapshots", len(t.snapshots))
-	return t.last, s.txns.resume(t.last, t.backlog, s.txns.files)
+	return t.last, s.txns.resume(t.last, t.backlog)
 }
 
 // end returns the directory's last zxid, or the largest possible one before a recovery.
@@ -82,7 +82,7 @@ func (s *Store) Supersede(z proto.Zxid) error {
 		return s.txns.fail(fmt.Errorf("storage: removing the history after %s failed, no more writes are accepted: %w", z, err))
 	}
 	s.log.Info("replaced the transaction log with a snapshot", "zxid", z)
-	return s.txns.resume(z, Backlog{}, 0)
+	return s.txns.resume(z, Backlog{})
 }
 
 func (s *Store) supersede(z proto.Zxid) error {

@@ -8,6 +8,12 @@ import (
 	"paddock/proto"
 )
 
+// The reasons why an exact snapshot ends early.
+var (
+	ErrReplaced = errors.New("a resync or restore replaced the data tree while the snapshot was being written")
+	ErrRetained = errors.New("too many znodes changed while the snapshot was being written")
+)
+
 // ExactSnapshot is like Snapshot, but shows no change after its Zxid. So it needs no log.
 // While it is open, the tree keeps the old state of all that changes.
 func (t *Tree) ExactSnapshot() *Snapshot {
@@ -29,7 +35,11 @@ func (s *Snapshot) exactNodes(yield func(path, data []byte, aclKey int64, st *pr
 		at := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
 		if !s.longView.lock() {
-			return errors.New("a resync or restore replaced the data tree while the snapshot was being written")
+			return ErrReplaced
+		}
+		if s.MaxRetained > 0 && s.t.past.kept-s.longView.keptBefore > s.MaxRetained {
+			s.longView.unlock()
+			return ErrRetained
 		}
 		n := *s.longView.node(at.ref)
 		if at.ref != rootRef {

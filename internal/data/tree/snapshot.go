@@ -14,8 +14,11 @@ import (
 // (docs/protocol/recovery.md#replay). Znodes created after Zxid are left to the log, so no
 // path appears twice and no child lacks its parent.
 type Snapshot struct {
-	Zxid     proto.Zxid
-	Znodes   int // at Zxid, including the root
+	Zxid   proto.Zxid
+	Znodes int // at Zxid, including the root
+	// MaxRetained bounds LongView.Retained for an exact snapshot; beyond it, Nodes returns ErrRetained. 0 is no bound.
+	MaxRetained int64
+
 	t        *Tree
 	sessions map[int64]int32
 	lists    []SnapshotACL
@@ -66,7 +69,11 @@ func (s *Snapshot) Close() {
 	}
 	s.t.lock.lock()
 	defer s.t.lock.unlock()
-	s.t.snaps = slices.DeleteFunc(s.t.snaps, func(o *Snapshot) bool { return o == s })
+	i := slices.Index(s.t.snaps, s)
+	if i < 0 { // it is closed already, or the tree was replaced
+		return
+	}
+	s.t.snaps = slices.Delete(s.t.snaps, i, i+1)
 	s.t.acls.unhold()
 }
 

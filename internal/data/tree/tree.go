@@ -115,6 +115,7 @@ func (t *Tree) clear(count int) {
 	t.mayShrink.Store(false)
 	t.age++
 	t.past.forget()
+	t.snaps = nil
 	t.index, t.acls = newIndex(&t.mem, count), newACLs()
 	t.sessions = map[int64]int32{}
 	t.ephemerals, t.ephBytes = map[int64]map[Ref]struct{}{}, map[int64]int64{}

@@ -62,7 +62,7 @@ func (s *Snapshotter) applied() proto.Zxid {
 // isDue decides when to write a snapshot (docs/internals/decisions/0008-snapshots-of-large-trees.md).
 func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	switch {
-	case log.Scattered(), s.opt.SnapExact && log.WantsSnapshot():
+	case s.opt.SnapExact && log.WantsSnapshot():
 		return true
 	case synced && log.Long() && s.isOld(), synced && s.snapshotMakesRoom(log.SinceSnapshot().Bytes):
 		// Before the sync, a snapshot could capture transactions that the leader is about to truncate.

@@ -59,14 +59,15 @@ func (s *Snapshotter) RepairStatus() storage.RepairStatus {
 func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 	opt, r := s.repairOpt.Load(), &s.repairs
 	soon := min(time.Second, s.opt.CheckInterval)
-	if opt == nil || !s.busy.TryLock() {
+	if opt == nil || !s.tryHold() {
 		return soon
 	}
-	defer s.busy.Unlock()
+	defer s.release()
 	if opt.WarnOnly {
 		s.warnOfFirstChange(opt.Guard)
 		return s.opt.CheckInterval
 	}
+	s.store.CloseDeletedLogs()
 	if !s.detectChanges(opt.Guard) {
 		return s.opt.CheckInterval
 	}

@@ -23,8 +23,8 @@ type SnapshotterOptions struct {
 	Logger *slog.Logger
 	// SnapExact also takes a snapshot whenever Apache's server would, however large the tree is.
 	SnapExact bool
-	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact, the number
-	// of log files or the last snapshot's age demands it, no snapshot is written to save less.
+	// QuickReplay is the steps and bytes that a start replays in a moment. Unless SnapExact or the
+	// last snapshot's age demands it, no snapshot is written to save less.
 	QuickReplay   storage.Backlog
 	PurgeInterval time.Duration // 0 is never
 	// PurgeAtSnapshots also purges after each snapshot, so that history stays within its room.
@@ -51,9 +51,12 @@ type Snapshotter struct {
 	allowance   atomic.Pointer[storage.Allowance] // see measureDisks
 
 	due  chan struct{} // capacity 1: a snapshot is due
-	owed atomic.Int32  // snapshots that Logged has asked for and that are not finished
+	owed atomic.Int32  // snapshots that are due and not finished
 	stop chan struct{}
 	wg   sync.WaitGroup
+
+	loaded  proto.Zxid // of the tree that the server has read from its files
+	serving sync.Once  // see Serving
 
 	repairOpt    atomic.Pointer[RepairOptions] // nil until EnableRepair
 	repairStatus atomic.Pointer[storage.RepairStatus]
@@ -62,9 +65,9 @@ type Snapshotter struct {
 	snapshotEnded atomic.Bool // since the last call of awaitOwed
 	needsLog      atomic.Bool // a snapshot waits in covered
 
-	// busy is held while a snapshot is written or old files are removed, and by
-	// Hold.
-	busy sync.Mutex
+	// busy is a lock, held while a snapshot is written or old files are removed, and by Hold. Its holder
+	// may sleep, and virtual time would not pass while another goroutine waits for a sync.Mutex.
+	busy chan struct{}
 	// foreign is set while the tree, or a part of it, came from another server and does not match
 	// the log. Automatic snapshots then stop until Snapshot is called. busy guards it, and lost.
 	foreign bool
@@ -84,6 +87,8 @@ type Snapshotter struct {
 func NewSnapshotter(store *storage.Store, t *tree.Tree, opt SnapshotterOptions) *Snapshotter {
 	opt.CheckInterval = cmp.Or(opt.CheckInterval, defaultCheckInterval)
 	s := &Snapshotter{opt: opt, store: store, tree: t, stagger: drawStagger(), due: make(chan struct{}, 1), stop: make(chan struct{})}
+	s.busy = make(chan struct{}, 1)
+	s.loaded = s.applied()
 	store.Log().OnFull(s.awaitOwed)
 	s.loadAge()
 	s.expire()
@@ -146,10 +151,22 @@ func (s *Snapshotter) take(open func() *tree.Snapshot, covered func(proto.Zxid) 
 // Hold stops snapshots and purging until release is called.
 func (s *Snapshotter) Hold() (release func()) {
 	s.hurry.Add(1)
-	s.busy.Lock()
+	s.busy <- struct{}{}
 	s.hurry.Add(-1)
-	return s.busy.Unlock
+	return s.release
 }
+
+// tryHold is like Hold, but does not wait. If it reports true, the caller must call release.
+func (s *Snapshotter) tryHold() bool {
+	select {
+	case s.busy <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (s *Snapshotter) release() { <-s.busy }
 
 // LockForReplace is like Hold, and also keeps the tree from being sent to learners.
 func (s *Snapshotter) LockForReplace() (release func()) {
@@ -203,21 +220,26 @@ func (s *Snapshotter) snapshots() {
 		}
 		s.rolledBytes.Store(0)
 		s.awaitApplied(proto.Zxid(s.rolledAt.Load()))
-		err := s.snapshot(s.covered)
-		switch {
-		case errors.Is(err, errAhead), errors.Is(err, errForeign):
-			s.opt.Logger.Info("snapshot abandoned; the transaction log is kept", "why", err)
-		case err != nil:
-			// Nothing is lost, and the next snapshot may succeed.
-			s.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
-		}
-		s.snapshotEnded.Store(true)
-		s.owed.Add(-1)
+		s.endOwed(s.snapshot(s.covered))
 		if s.opt.PurgeAtSnapshots && s.opt.PurgeInterval > 0 {
 			s.purge()
 		}
 		s.measureDisks()
 	}
+}
+
+// endOwed ends a snapshot that owed counts, and logs its error.
+func (s *Snapshotter) endOwed(err error) {
+	switch {
+	case errors.Is(err, errAhead), errors.Is(err, errForeign), errors.Is(err, tree.ErrReplaced),
+		errors.Is(err, errInDoubt), errors.Is(err, errUnknownLogs):
+		s.opt.Logger.Info("snapshot abandoned; the transaction log is kept", "why", err)
+	case err != nil:
+		// Nothing is lost, and the next snapshot may succeed.
+		s.opt.Logger.Error("snapshot failed, the log is kept", "err", err)
+	}
+	s.snapshotEnded.Store(true)
+	s.owed.Add(-1)
 }
 
 var (
@@ -267,8 +289,8 @@ func (s *Snapshotter) expire() {
 	if err := s.store.ExpireKept(time.Now()); err != nil {
 		s.opt.Logger.Error("failed to delete expired copies of data that a restore or resync replaced", "err", err)
 	}
-	if s.busy.TryLock() { // otherwise, and on a failure, the last result stays
-		defer s.busy.Unlock()
+	if s.tryHold() { // otherwise, and on a failure, the last result stays
+		defer s.release()
 		s.store.NoteReach(time.Now())
 	}
 }

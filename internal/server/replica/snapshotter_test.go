@@ -25,7 +25,7 @@ import (
 // TestSnapshotHurries: it gives way to the log, but not while a caller waits for
 // the snapshot to end.
 func TestSnapshotHurries(t *testing.T) {
-	k := new(Snapshotter)
+	k := &Snapshotter{busy: make(chan struct{}, 1)}
 	wants := func(asked, want time.Duration) {
 		t.Helper()
 		if got := k.patience(asked); got != want {
@@ -35,14 +35,14 @@ func TestSnapshotHurries(t *testing.T) {
 	wants(time.Millisecond, time.Millisecond)
 	wants(time.Minute, 20*time.Millisecond)
 
-	k.busy.Lock() // a snapshot is being written
+	finish := k.Hold() // a snapshot is being written
 	held := make(chan func())
 	go func() { held <- k.Hold() }()
 	for k.hurry.Load() == 0 {
 		runtime.Gosched()
 	}
 	wants(time.Minute, 0)
-	k.busy.Unlock()
+	finish()
 	release := <-held
 	wants(time.Minute, 20*time.Millisecond)
 	release()
@@ -82,52 +82,6 @@ func TestSnapshotWaitsForTheLog(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Errorf("when the log has all of it: %v", err)
 	}
-}
-
-// TestManyShortLogs: a log begins with every start, and with every epoch. Where that
-// comes more often than there is enough to log for a snapshot, one is taken before the
-// next start has very many logs to read.
-func TestManyShortLogs(t *testing.T) {
-	m, log := vfs.NewMem(), slog.New(slog.DiscardHandler)
-	epoch := proto.Zxid(0)
-	serve := func(logs int, then func(*Snapshotter)) {
-		store, err := storage.Open(storage.Options{DataDir: "/d", FS: m, AutocreateDir: true, AutocreateDB: true, SnapCount: 100_000})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer store.Close()
-		tr := tree.New()
-		defer tr.Close()
-		if _, err := treefile.Recover(store, tr, log); err != nil {
-			t.Fatal(err)
-		}
-		k := NewSnapshotter(store, tr, SnapshotterOptions{Logger: log})
-		defer k.Close()
-		for range logs {
-			epoch++
-			var b storage.Batch
-			b.Add(&proto.Txn{Zxid: epoch<<32 | 2, Type: proto.OpError, Body: &proto.ErrorTxn{}}) // a gap begins a new file
-			if err := errors.Join(store.Log().Append(&b), store.Log().Sync()); err != nil {
-				t.Fatal(err)
-			}
-			k.Logged(true)
-		}
-		then(k)
-	}
-	early := func(k *Snapshotter) {
-		if len(k.due) > 0 || k.store.Meters().Snapshot.Read(0, time.Minute).Count > 0 {
-			t.Errorf("a snapshot after %d logs", epoch)
-		}
-	}
-	serve(60, early)
-	serve(40, early)
-	serve(1, func(k *Snapshotter) {
-		for end := time.Now().Add(testutil.Patience); k.store.Meters().Snapshot.Read(0, time.Minute).Count == 0; time.Sleep(time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("no snapshot after %d logs", epoch)
-			}
-		}
-	})
 }
 
 // TestNoRoomForASnapshot: old files are removed when a snapshot fails, and not when it is

@@ -20,7 +20,7 @@ func (s *Snapshotter) measureDisks() {
 		return // the last result stays until the next check
 	}
 	if err != nil { // some systems do not report their free space
-		allowance = storage.Allowance{Log: math.MaxInt64}
+		allowance = storage.Allowance{Log: math.MaxInt64, Snapshot: math.MaxInt64}
 	}
 	s.allowance.Store(&allowance)
 }

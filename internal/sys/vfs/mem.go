@@ -370,3 +370,5 @@ func (h *memHandle) Sync() error {
 }
 
 func (h *memHandle) Datasync() error { return h.Sync() }
+
+func (*memHandle) Place() Place { return Nowhere }

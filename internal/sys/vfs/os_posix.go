@@ -30,6 +30,17 @@ func soleName(name string) bool {
 	return err == nil && st.Mode().IsRegular() && st.Sys().(*syscall.Stat_t).Nlink == 1
 }
 
+func (f osFile) Place() Place {
+	open, err := f.Stat()
+	if err != nil || open.Sys().(*syscall.Stat_t).Nlink == 0 {
+		return Nowhere
+	}
+	if named, err := os.Stat(f.Name()); err == nil && os.SameFile(open, named) {
+		return AtItsPath
+	}
+	return Elsewhere
+}
+
 func entryInfo(_ string, e fs.DirEntry) (fs.FileInfo, error) { return e.Info() }
 
 func (osFS) Rename(oldName, newName string) error { return userdir.Rename(oldName, newName) }

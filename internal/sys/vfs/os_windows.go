@@ -128,3 +128,6 @@ func systemPath(name string) (*uint16, error) {
 
 // soleName does not count the links of a file on Windows, so Overwrite leaves every file alone.
 func soleName(string) bool { return false }
+
+// Place does not count links either, so it cannot tell a moved file from a deleted one.
+func (osFile) Place() Place { return Nowhere }

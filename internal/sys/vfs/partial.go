@@ -50,3 +50,4 @@ func (section) WriteAt([]byte, int64) (int, error) { return 0, fs.ErrPermission 
 func (section) Truncate(int64) error               { return fs.ErrPermission }
 func (section) Sync() error                        { return nil }
 func (section) Datasync() error                    { return nil }
+func (section) Place() Place                       { return Nowhere }

@@ -60,7 +60,19 @@ type File interface {
 	Sync() error
 	// Datasync makes data durable, along with the metadata needed to read it.
 	Datasync() error
+	// Place reports where the file is now.
+	Place() Place
 }
+
+// A Place says where an open file is now.
+type Place int
+
+// The places of an open file.
+const (
+	Nowhere   Place = iota // it is deleted or closed, or the system does not tell
+	AtItsPath              // the name by which it was opened still leads to it
+	Elsewhere              // it has another name, or its directory was switched or unmounted
+)
 
 // Open opens name for reading.
 func Open(f FS, name string) (File, error) { return f.OpenFile(name, os.O_RDONLY, 0) }

@@ -163,6 +163,12 @@ func (f watchedFile) Datasync() error {
 	return f.File.Datasync()
 }
 
+// Place changes nothing, but a write may wait for it.
+func (f watchedFile) Place() Place {
+	defer f.w.end(f.w.begin("stat", f.name))
+	return f.File.Place()
+}
+
 func (f watchedFile) Close() error {
 	defer f.w.end(f.w.begin("close", f.name))
 	return f.File.Close()

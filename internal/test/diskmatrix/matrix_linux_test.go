@@ -136,22 +136,9 @@ type row struct{ accident, scope, ending string }
 
 // accepted has the costs of docs/internals/decisions/0027-a-server-repairs-its-files.md. Every other row is intact.
 var accepted = map[row]outcome{
-	{"blank disk, unmounted at restart", standalone, restart}: newLost,
-	{"blank disk, unmounted at restart", standalone, kill}:    newLost,
-	{"blank disk, unmounted at restart", allMembers, restart}: newLost,
-	{"blank disk, unmounted at restart", allMembers, kill}:    newLost,
-	{"real disk detached", standalone, restart}:               newLost,
-	{"real disk detached", standalone, kill}:                  newLost,
-	{"real disk detached", allMembers, restart}:               newLost,
-	{"real disk detached", allMembers, kill}:                  newLost,
-	{"late log disk over old files", allMembers, restart}:     oldLost,
-	{"late log disk over old files", allMembers, kill}:        oldLost,
-	{"late log disk over old files", allMembers, rolling}:     oldLost,
-
-	{"planned: files renamed, zoo.cfg edited", standalone, restart}: newLost,
-	{"planned: files renamed, zoo.cfg edited", standalone, kill}:    newLost,
-	{"planned: files renamed, zoo.cfg edited", allMembers, restart}: newLost,
-	{"planned: files renamed, zoo.cfg edited", allMembers, kill}:    newLost,
+	{"late log disk over old files", allMembers, restart}: oldLost,
+	{"late log disk over old files", allMembers, kill}:    oldLost,
+	{"late log disk over old files", allMembers, rolling}: oldLost,
 }
 
 func (r row) run(t *testing.T, command []string, interval time.Duration) {
@@ -172,6 +159,7 @@ func TestSample(t *testing.T) {
 		{"symlinks switched at once", allMembers, restart},
 		{"log directory emptied", oneMember, kill},
 		{"planned: log directory renamed, zoo.cfg edited", allMembers, kill},
+		{"planned: files renamed, zoo.cfg edited", allMembers, kill},
 	} {
 		r.run(t, servertest.Self(), sampleInterval)
 	}
