@@ -2,7 +2,7 @@
 name: paddock # the volumes keep their names when this file moves
 
 x-server: &server
-  image: paddock:0.13.0
+  image: paddock:0.14.0
   restart: unless-stopped
   stop_grace_period: 30s
   # podman-compose before 1.5 runs this check in a shell, so it needs the -shell image.

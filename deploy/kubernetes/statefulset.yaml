@@ -37,7 +37,7 @@ spec:
               app.kubernetes.io/name: paddock
       containers:
         - name: paddock
-          image: paddock:0.13.0 # replace with its name in your registry
+          image: paddock:0.14.0 # replace with its name in your registry
           env:
             - name: ZOO_MY_ID
               valueFrom:
