@@ -126,7 +126,7 @@ func (l *leader) whyWouldLose() error {
 				f.sid, l.p.opt.Tick)
 		case f.bits&liveness.AnswerYields == 0:
 			return fmt.Errorf("server %d would win the election with its higher ID, "+
-				"because it runs Apache ZooKeeper or a paddock without this feature", f.sid)
+				"because it runs Apache ZooKeeper", f.sid)
 		}
 	}
 	return nil

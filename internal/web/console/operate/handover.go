@@ -92,7 +92,7 @@ func handToChosen(c *api.Call) (handed, error) {
 	case refused && (refusal.Status == http.StatusConflict || refusal.Status == http.StatusUnprocessableEntity):
 		return handed{}, noHandOver(err.Error())
 	case errors.Is(err, control.ErrNotPaddock), refused && refusal.Status == http.StatusNotFound:
-		return handed{}, noHandOver(err.Error()).WithHint("Choosing the next leader needs paddock 0.13.0 or later.")
+		return handed{}, noHandOver(err.Error()).WithHint("Apache ZooKeeper cannot choose the next leader.")
 	case err != nil:
 		return handed{}, adminError(err)
 	}
