@@ -6,7 +6,6 @@
 package pki
 
 import (
-	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -24,7 +23,6 @@ import (
 	"time"
 
 	"paddock/internal/sys/userdir"
-	"paddock/internal/sys/vfs"
 )
 
 // A Role selects the CA that signs a certificate, and what the certificate is valid for.
@@ -61,6 +59,8 @@ type File struct {
 	Expires time.Time
 	data    []byte
 	mode    os.FileMode
+
+	replaces string // in a renewal: Path, or the target of that link
 }
 
 // Issue writes the key stores, and both CAs if there is none. It returns the files that it wrote, even with an error.
@@ -100,11 +100,11 @@ func Issue(r Request, now time.Time) ([]File, error) {
 		return nil, fmt.Errorf("cannot use %q as a directory: %w", r.Dir, err)
 	}
 	for i, f := range files {
-		if err := f.write(r.Renew); err != nil {
+		if err := f.write(); err != nil {
 			return files[:i], err
 		}
 	}
-	return files, vfs.OS.SyncDir(r.Dir)
+	return files, nil
 }
 
 // authority returns the CA that signs the request. If it is new, files has both CAs, which are not yet written.
@@ -132,8 +132,8 @@ func (r Request) authority(now time.Time) (ca tls.Certificate, files []File, err
 		}
 		base := filepath.Join(r.Dir, string(role))
 		files = append(files,
-			File{base + "-ca.key", "new CA key: keep it off the servers", expires, key, 0o600},
-			File{base + "-ca.pem", "new CA: copy it to " + trustedBy[role], expires, cert, 0o644})
+			File{base + "-ca.key", "new CA key: keep it off the servers", expires, key, 0o600, ""},
+			File{base + "-ca.pem", "new CA: copy it to " + trustedBy[role], expires, cert, 0o644, ""})
 	}
 	return ca, files, nil
 }
@@ -154,6 +154,7 @@ func (r Request) keyStore(subject string, ca *tls.Certificate, now time.Time) (F
 	name := template.Subject.CommonName
 	file := strings.ReplaceAll(name, ":", "_") + ".pem" // Windows allows no colon
 	path := filepath.Join(r.Dir, file)
+	var replaces string
 	switch {
 	case r.Renew && subject != name:
 		return File{}, fmt.Errorf("--renew keeps the names: pass only %s, or remove %s and omit --renew", name, path)
@@ -165,6 +166,10 @@ func (r Request) keyStore(subject string, ca *tls.Certificate, now time.Time) (F
 		if old.Leaf.CheckSignatureFrom(ca.Leaf) != nil {
 			return File{}, fmt.Errorf("cannot renew %s: it was not issued by the %s CA in --dir", path, r.Role)
 		}
+		replaces, err = followLink(path)
+		if err != nil {
+			return File{}, fmt.Errorf("cannot renew %s: %w", path, err)
+		}
 		template.Subject, template.DNSNames, template.IPAddresses = old.Leaf.Subject, old.Leaf.DNSNames, old.Leaf.IPAddresses
 	case r.exists(file):
 		return File{}, fmt.Errorf("%s already exists: pass --renew to replace it", path)
@@ -174,7 +179,8 @@ func (r Request) keyStore(subject string, ca *tls.Certificate, now time.Time) (F
 	holder := map[Role]string{
 		Server: template.Subject.CommonName, Client: "the client x509:" + template.Subject.String(),
 	}[r.Role]
-	return File{path, "key store: copy it only to " + holder, template.NotAfter, append(key, cert...), 0o600}, err
+	use := "key store: copy it only to " + holder
+	return File{path, use, template.NotAfter, append(key, cert...), 0o600, replaces}, err
 }
 
 // template returns a certificate with the subject's names and the role's key usages.
@@ -234,34 +240,4 @@ func sign(template *x509.Certificate, ca *tls.Certificate, now time.Time) (certP
 	certPEM = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER})
 	keyPEM = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})
 	return certPEM, keyPEM, err
-}
-
-// write creates the file, or replaces it atomically and keeps its owner.
-func (f File) write(replace bool) error {
-	path := f.Path
-	if replace {
-		path += "." + rand.Text()
-	}
-	out, err := userdir.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode)
-	if err != nil {
-		return err
-	}
-	// Unlike userdir.Writer, this leaves root's key owned by root even in another user's directory.
-	if owner := userdir.Owner(f.Path); owner != userdir.Owner(path) {
-		err = out.Chown(owner.UID, owner.GID)
-	}
-	if err == nil {
-		_, err = out.Write(f.data)
-	}
-	if err == nil {
-		err = out.Sync()
-	}
-	err = cmp.Or(err, out.Close())
-	if err == nil && replace {
-		err = userdir.Rename(path, f.Path)
-	}
-	if err != nil {
-		userdir.Remove(path)
-	}
-	return err
 }
