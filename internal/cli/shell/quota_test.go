@@ -34,3 +34,23 @@ func TestNoteOnHardQuotas(t *testing.T) {
 		})
 	}
 }
+
+func TestSetQuotaCompletesAQuota(t *testing.T) {
+	for missing, limits := range map[string]string{
+		"zookeeper_limits": "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=3",
+		"zookeeper_stats":  "count=9,bytes=-1=;byteHardLimit=-1;countHardLimit=3",
+	} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t, zktest.WithSettings(map[string]string{"enforceQuota": "true"})).Addr()
+			asOperator(t, addr, "create /a", "setquota -n 9 /a", "delete /zookeeper/quota/a/"+missing,
+				"create /a/b 12345", "setquota -N 3 /a", "create /a/c")
+			stdout, _, _ := lines(t, "listquota /a", "-server", addr)
+			if want := "Output quota for /a " + limits + "\nOutput stat for /a count=3,bytes=5\n"; stdout != want {
+				t.Errorf("without %s: got %q, want %q", missing, stdout, want)
+			}
+			if _, _, status := lines(t, "create /a/d", "-server", addr); status != exitFailed {
+				t.Errorf("without %s: the quota is not enforced", missing)
+			}
+		})
+	}
+}

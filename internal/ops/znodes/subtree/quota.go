@@ -76,11 +76,18 @@ func ChangeLimit(ctx context.Context, c *zk.Client, path string, limit Limit, va
 // SetQuota changes one limit of a quota, or makes the quota. It refuses a path with a quota above
 // or below it, because only one may apply to a znode. A new quota gets the ACL of /zookeeper/quota.
 // If the session cannot read all of that ACL, the quota is open to all, and SetQuota reports that.
+// It also completes a quota that has only one of its two znodes, which the server does not enforce.
 func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value int64) (unprotected bool, err error) {
 	if err := checkOnlyQuota(ctx, c, path); err != nil {
 		return false, err
 	}
-	if err := ChangeLimit(ctx, c, path, limit, value); err != ErrNoQuota {
+	err = ChangeLimit(ctx, c, path, limit, value)
+	hasLimits := err == nil
+	if !hasLimits && err != ErrNoQuota {
+		return false, err
+	}
+	_, hasStats, err := c.Exists(ctx, statsOf(path))
+	if err != nil || hasLimits && hasStats {
 		return false, err
 	}
 	list, _, err := c.GetACL(ctx, proto.QuotaPath)
@@ -90,6 +97,14 @@ func SetQuota(ctx context.Context, c *zk.Client, path string, limit Limit, value
 		list = zk.OpenACL
 	case err != nil:
 		return false, err
+	}
+	if hasLimits {
+		return unprotected, createStats(ctx, c, path, list)
+	}
+	if hasStats { // the server has not updated it without the limits, and counts again only for a new one
+		if err := c.Delete(ctx, statsOf(path), zk.AnyVersion); err != nil {
+			return false, err
+		}
 	}
 	unlimited := tree.Track{Count: -1, Bytes: -1, CountHard: -1, BytesHard: -1}
 	return unprotected, createQuota(ctx, c, path, withLimit(unlimited, limit, value), list)
@@ -106,8 +121,15 @@ func createQuota(ctx context.Context, c *zk.Client, path string, limits []byte, 
 	if _, err := c.Create(ctx, LimitsOf(path), limits, list, 0); err != nil {
 		return err
 	}
+	return createStats(ctx, c, path, list)
+}
+
+func createStats(ctx context.Context, c *zk.Client, path string, list []zk.ACL) error {
 	// The server fills in the real usage.
 	_, err := c.Create(ctx, statsOf(path), []byte("count=0,bytes=0"), list, 0)
+	if errors.Is(err, zk.ErrNodeExists) { // another client has found the quota incomplete
+		return nil
+	}
 	return err
 }
 
