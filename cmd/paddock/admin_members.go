@@ -20,7 +20,7 @@ import (
 const keepMembersHelp = `Remove all but the listed servers from an ensemble that uses members.managed, so that
 their containers can be stopped. A listed server that was removed but is still following
 is added back. The leader refuses if the listed servers would have no quorum.
---admin must include the leader.` + rightsHelp + `
+--admin must include the leader.` + operatorHelp + `
 
 Scripts can run this before and after scaling. Before, pass the current voters in --voters:
 the command then only removes servers, and if no voter is being removed, it tries once and

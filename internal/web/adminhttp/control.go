@@ -37,8 +37,8 @@ const maxNamed = 100
 type arguments map[string]*string
 
 // changing returns the route of a command that changes the running server.
-func changing(run func(*Server, exchange, arguments) (admin.Object, error)) route {
-	return route{access.ChangeAll, func(s *Server, x exchange) error {
+func changing(need access.Need, run func(*Server, exchange, arguments) (admin.Object, error)) route {
+	return route{need, func(s *Server, x exchange) error {
 		enabled := s.cfg.Admin.Control || x.caller.Owner && s.cfg.Admin.OwnerControl
 		if !enabled {
 			return refusal{http.StatusServiceUnavailable, "the command is switched off: set admin.control.enabled=true"}
@@ -48,7 +48,7 @@ func changing(run func(*Server, exchange, arguments) (admin.Object, error)) rout
 			return refusal{http.StatusBadRequest, err.Error()}
 		}
 		// Check again, because the caller chooses how long its body takes.
-		if err := s.zk.Access().Check(x.caller, access.ChangeAll); err != nil {
+		if err := s.zk.Access().Check(x.caller, need); err != nil {
 			return s.forbid(x.req, err)
 		}
 		fields, err := run(s, x, args)

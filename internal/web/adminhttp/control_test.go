@@ -263,7 +263,7 @@ func TestWrongCommandsChangeNothing(t *testing.T) {
 		s.want(change(`{"maxCnxns":5}`), 200, "") // without the interval of restore
 
 		for _, key := range []string{"admin.control.enabled", "admin.restore.enabled"} {
-			off := start(t, keys{key: "false"})
+			off := start(t, keys{key: "false", "admin.operators": digestOf(root).String()})
 			for _, name := range []string{"end_session", "close_connection", "change_settings", "keep_members", "handover"} {
 				q := guarded[name].request
 				q.auth = root

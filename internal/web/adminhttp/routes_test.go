@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"paddock/internal/server/access"
 	"paddock/internal/server/admin"
 	"paddock/internal/test/testnet"
 	"paddock/proto"
@@ -30,9 +29,9 @@ var guarded = map[string]struct {
 	"end_session":      {request{path: "/commands/end_session", body: `{"session":"0x1"}`}, "billing"},         // 404
 	"close_connection": {request{path: "/commands/close_connection", body: `{"connection":"0x1"}`}, "billing"}, // 404
 	"change_settings":  {request{path: "/commands/change_settings", body: `{"maxCnxns":0}`}, "billing"},
-	"usage":            {request{path: "/commands/usage"}, ""},                                    // not even for them
-	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, "billing"}, // 409
-	"handover":         {request{path: "/commands/handover", body: `{"to":1}`}, "billing"},        // 422
+	"usage":            {request{path: "/commands/usage"}, ""},                             // not even for them
+	"keep_members":     {request{path: "/commands/keep_members", body: `{"ids":[1]}`}, ""}, // 409
+	"handover":         {request{path: "/commands/handover", body: `{"to":1}`}, "billing"}, // 422
 }
 
 // statusIfAllowed has the requests of guarded that fail after they are authorized.
@@ -64,7 +63,7 @@ func requestFor(t *testing.T, name string) request {
 
 func TestEveryCommandHasARoute(t *testing.T) {
 	for _, name := range slices.AppendSeq(admin.Commands(), maps.Keys(ownCommands)) {
-		if routes[name].need == access.Operator {
+		if routes[name].serve == nil {
 			t.Errorf("%s has no row in routes", name)
 		}
 	}
@@ -107,6 +106,18 @@ func TestEveryRoute(t *testing.T) {
 					}
 				}
 			}
+		}
+	})
+}
+
+func TestOpenTreeLetsOnlyOperatorsChangeTheMembers(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := startSecured(t, keys{"admin.operators": digestOf(operator).String()})
+		allowed := statusIfAllowed["keep_members"]
+		for header, status := range map[string]int{"": 401, "ip": 403, stranger: 403, operator: allowed, super: allowed} {
+			q := requestFor(t, "keep_members")
+			q.auth = header
+			s.want(q, status, "")
 		}
 	})
 }
