@@ -101,12 +101,8 @@ func (l *loader) seen(committed int64) {
 		return
 	}
 	var found findings
-	var text strings.Builder
-	for _, p := range found.readProperties(file) {
-		text.WriteString(p.key + "=" + p.value + "\n")
-	}
+	c, err := quorum.Parse(found.readMembersText(file))
 	l.problems = append(l.problems, found.problems...)
-	c, err := quorum.Parse(text.String())
 	switch {
 	case len(found.problems) > 0:
 	case err != nil:
@@ -114,6 +110,15 @@ func (l *loader) seen(committed int64) {
 	case c.Version > committed:
 		e.Seen = c
 	}
+}
+
+// readMembersText returns a file of members in the form that quorum.Parse reads.
+func (f *findings) readMembersText(file string) string {
+	var text strings.Builder
+	for _, p := range f.readProperties(file) {
+		text.WriteString(p.key + "=" + p.value + "\n")
+	}
+	return text.String()
 }
 
 // dynamicVersion returns the hexadecimal suffix of a dynamic file's name, or 0.

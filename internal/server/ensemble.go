@@ -159,6 +159,9 @@ func (s *Server) peerState() (zab.State, error) {
 	if err != nil {
 		return st, err
 	}
+	if err := s.checkSupersededList(dir); err != nil {
+		return st, err
+	}
 	dir.Server = &e.ServerID
 	st.Eldest = dir.Eldest
 	st.Doubted = dir.Doubted()
@@ -190,6 +193,17 @@ func (s *Server) peerState() (zab.State, error) {
 	}
 	st.Tail = ensemble.Tail(s.store)
 	return st, nil
+}
+
+// checkSupersededList refuses a zoo.cfg from before a reconfig. The lineage file has the last members only if
+// paddock was the last to serve the data.
+func (s *Server) checkSupersededList(dir lineage.Dir) error {
+	note := dir.Lineage()
+	served, err := quorum.Parse(strings.Join(note.Members, "\n"))
+	if err != nil || !dir.Marked || !note.Served {
+		return nil
+	}
+	return s.cfg.CheckSuperseded(served)
 }
 
 // readLineage returns what the markers and the loaded tree say about the history of the data.

@@ -66,6 +66,20 @@ func (c *Config) quorumOfGroups(in func(id int64) bool) bool {
 	return won > groups/2
 }
 
+// CanSplitFrom reports whether c has a quorum that shares no voter with some quorum of other. With groups, it
+// may miss such a pair.
+func (c *Config) CanSplitFrom(other *Config) bool {
+	leftOut := map[int64]bool{}
+	inQuorum := func(id int64) bool { return c.IsVoter(id) && !leftOut[id] }
+	for _, id := range other.Voters() {
+		leftOut[id] = true
+		if !c.Quorum(inQuorum) {
+			delete(leftOut, id)
+		}
+	}
+	return other.Quorum(func(id int64) bool { return !inQuorum(id) })
+}
+
 // IsPair reports whether there are exactly two voters and no groups, so that each voter needs
 // the other.
 func (c *Config) IsPair() bool { return c.Groups == nil && len(c.Voters()) == 2 }

@@ -259,3 +259,27 @@ func TestPartner(t *testing.T) {
 		}
 	}
 }
+
+// Without groups, CanSplitFrom agrees with a search through all pairs of quorums.
+func TestCanSplitFrom(t *testing.T) {
+	const sets = 1 << 5
+	in := func(set int) func(int64) bool { return func(id int64) bool { return set>>(id-1)&1 == 1 } }
+	withVoters := func(set int) *Config {
+		c := voters(5, 0)
+		for i, m := range c.Members {
+			c.Members[i].Observer = !in(set)(m.ID)
+		}
+		return c
+	}
+	for a := 1; a < sets; a++ {
+		for b := range sets {
+			c, other, want := withVoters(a), withVoters(b), false
+			for side := range sets {
+				want = want || c.Quorum(in(side)) && other.Quorum(in(^side))
+			}
+			if got := c.CanSplitFrom(other); got != want {
+				t.Errorf("%v and %v: got %t", c.Voters(), other.Voters(), got)
+			}
+		}
+	}
+}
