@@ -39,12 +39,12 @@ func (c *Config) CheckSuperseded(served *quorum.Config) error {
 		return nil
 	}
 	remedy := fmt.Sprintf("Replace the list with dynamicConfigFile=%s. "+
-		"If a quorum of those voters is gone for good, see paddock server recover --help", successor)
+		"If a quorum of the current voters is gone for good, see paddock server recover --help", successor)
 	if _, isMember := served.Member(e.ServerID); !isMember {
 		remedy = "To add this server again, list the current members, and this server as an observer"
 	}
 	return fmt.Errorf("%s has a server list that reconfig has replaced: its voters %v could form a second quorum "+
-		"beside the voters %v, and lose acknowledged writes. %s",
+		"beside the current voters %v, and lose acknowledged writes. %s",
 		c.MembersSource(), e.Members.Voters(), served.Voters(), remedy)
 }
 

@@ -146,7 +146,8 @@ func TestRemovedServerThatCouldSplitReturnsAsAnObserver(t *testing.T) {
 // removeVoters returns when all servers, also the removed ones, serve with the new members.
 func (c *cluster) removeVoters(ids ...string) {
 	c.t.Helper()
-	c.change(zk.Reconfiguration{Leaving: ids}, func(text string) bool { return !strings.Contains(text, "server."+ids[0]) })
+	areGone := func(text string) bool { return !strings.Contains(text, "server."+ids[0]) }
+	c.change(zk.Reconfiguration{Leaving: ids}, areGone)
 	time.Sleep(time.Minute)
 	c.Leader()
 }

@@ -13,7 +13,7 @@ const (
 	maxAttribute = 64 << 10 // XATTR_SIZE_MAX
 )
 
-// copyACL gives out the POSIX ACL of the file old. With an ACL, the group's bits of a mode limit the ACL's entries.
+// copyACL copies the POSIX ACL of the file old to out. With an ACL, the group's bits of a mode limit its entries.
 // A copy of the mode alone would lock those users out, and let the file's group in.
 func copyACL(out *os.File, old string) error {
 	acl := make([]byte, maxAttribute)

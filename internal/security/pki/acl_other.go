@@ -6,5 +6,5 @@ package pki
 
 import "os"
 
-// copyACL leaves out with the ACL that it has inherited from its directory.
+// copyACL does nothing, because other systems keep their ACLs apart from the mode, or have other calls for them.
 func copyACL(*os.File, string) error { return nil }

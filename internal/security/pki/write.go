@@ -72,7 +72,7 @@ func (f File) write() error {
 	return vfs.OS.SyncDir(filepath.Dir(path))
 }
 
-// copyAccess gives out the owner, group, ACL and mode of the file old.
+// copyAccess copies the owner, group, ACL and mode of the file old to out.
 func copyAccess(out *os.File, old string) error {
 	info, err := os.Stat(old)
 	if err != nil {

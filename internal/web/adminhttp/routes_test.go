@@ -114,7 +114,8 @@ func TestOpenTreeLetsOnlyOperatorsChangeTheMembers(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := startSecured(t, keys{"admin.operators": digestOf(operator).String()})
 		allowed := statusIfAllowed["keep_members"]
-		for header, status := range map[string]int{"": 401, "ip": 403, stranger: 403, operator: allowed, super: allowed} {
+		statuses := map[string]int{"": 401, "ip": 403, stranger: 403, operator: allowed, super: allowed}
+		for header, status := range statuses {
 			q := requestFor(t, "keep_members")
 			q.auth = header
 			s.want(q, status, "")
