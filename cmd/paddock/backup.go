@@ -81,7 +81,7 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 		b.after = &z
 		return err
 	})
-	cmd.AddCommand(verifyBackupCommand(), historiesCommand())
+	cmd.AddCommand(verifyBackupCommand(), seriesCommand())
 	return cmd
 }
 
@@ -183,39 +183,21 @@ func (b *backupFlags) run(ctx context.Context, to string) error {
 	if err := chains.CheckNoHistory(ctx, to); err != nil {
 		return err
 	}
-	if b.schedule.given() || to != "-" && chains.IsTarget(to) {
+	if to != "-" {
 		return b.toChains(ctx, to)
 	}
-	err := b.openServer(ctx)
-	if err != nil {
+	if err := b.openServer(ctx); err != nil {
 		return err
 	}
-	var r backup.Result
-	report := os.Stdout
-	if to == "-" {
-		endOnSignals() // a write to a pipe may block, and there is nothing to clean up
-		report = os.Stderr
-		r, err = backup.ToStream(ctx, b.Options, os.Stdout, b.after)
-	} else {
-		r, err = b.toDir(ctx, to)
-	}
+	endOnSignals() // a write to a pipe may block, and there is nothing to clean up
+	r, err := backup.ToStream(ctx, b.Options, os.Stdout, b.after)
 	if err != nil {
 		return err
 	}
 	for _, text := range r.Warnings {
 		printWarning(text)
 	}
-	return output.Backup(report, b.json, r)
-}
-
-func (b *backupFlags) toDir(ctx context.Context, dir string) (backup.Result, error) {
-	announceNewDestination(dir)
-	unlock, err := backup.Claim(dir)
-	if err != nil {
-		return backup.Result{}, err
-	}
-	defer unlock()
-	return backup.ToDir(ctx, b.Options, dir)
+	return output.Backup(os.Stderr, b.json, r)
 }
 
 // announceNewDestination names a directory that the backup is about to create, because "paddock backup list" looks

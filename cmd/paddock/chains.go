@@ -25,7 +25,7 @@ import (
 	"paddock/internal/web/exporter"
 )
 
-// scheduleFlags are the flags of paddock backup that make it keep chains.
+// scheduleFlags are the flags of paddock backup that repeat backups and expire them.
 type scheduleFlags struct {
 	every, keepFor time.Duration
 	metrics        string

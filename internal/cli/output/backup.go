@@ -12,7 +12,7 @@ import (
 	"paddock/internal/ops/history/past"
 )
 
-// Backup prints the report of paddock backup.
+// Backup prints the report of a backup to an archive.
 func Backup(w io.Writer, json bool, b backup.Result) error { return printBackup(w, json, b) }
 
 func printBackup(w io.Writer, json bool, b backup.Result, more ...any) error {
@@ -30,7 +30,11 @@ func printBackup(w io.Writer, json bool, b backup.Result, more ...any) error {
 // Chains prints the report of a run that has just ended.
 func Chains(w io.Writer, json bool, done chains.Report) error {
 	for _, a := range done.Added {
-		if err := printBackup(w, json, a.Result, "chain", a.Chain, "time", past.Stamp(time.Now().UnixMilli())); err != nil {
+		var more []any
+		if !a.Alone {
+			more = []any{"chain", a.Chain, "time", past.Stamp(time.Now().UnixMilli())}
+		}
+		if err := printBackup(w, json, a.Result, more...); err != nil {
 			return err
 		}
 	}
@@ -51,11 +55,11 @@ func Removed(w io.Writer, json bool, paths []string, dryRun bool) error {
 	return r.Flush()
 }
 
-// Histories prints the histories in a target.
-func Histories(w io.Writer, json bool, all []chains.Summary) error {
+// Series prints the backup series in a destination.
+func Series(w io.Writer, json bool, all []chains.Summary) error {
 	r := NewRecords(w, json)
 	for _, h := range all {
-		err := r.print("history", h.Name, "begun", h.Begun, "last_run", h.LastRun, "last", h.Last, "chains", h.Chains, "bytes", h.Bytes)
+		err := r.print("series", h.Name, "begun", h.Begun, "last_run", h.LastRun, "last", h.Last, "chains", h.Chains, "bytes", h.Bytes)
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ const (
 	Stream
 	// AskForEnd lets the server say up to where its files are committed, for a backup.
 	AskForEnd
-	// ExtendBackup adds the server's data to a single backup, if need be after a gap.
+	// ExtendBackup adds the server's data to a chain that ExtendChain has accepted, or to archives.
 	ExtendBackup
 	// ExtendChain adds to a chain. A restored copy must not add its data to the chains of the original.
 	ExtendChain

@@ -26,7 +26,7 @@ func ServeBackups(addr string, status func() chains.Status, log *slog.Logger) (*
 			Help: "The seconds since then."}, func() float64 { return float64(time.Now().UnixMilli())/1000 - last() }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "paddock_backup_failures_total",
 			Help: "The runs of this process that ended with an error."}, func() float64 { return float64(status().Failures) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "paddock_backup_other_histories",
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "paddock_backup_other_series",
 			Help: "The number of backup series from other ensembles that the last backup found in its destination."},
 			func() float64 { return float64(status().Others) }),
 	)

@@ -40,15 +40,14 @@ type Options struct {
 
 	NoTrial  bool              // do not build the tree, which takes as much memory as the server has
 	Memory   memlimit.Guard    // of the trial
-	Newest   bool              // begin at the newest snapshot, and not at the oldest
+	Newest   bool              // begin a full backup at the newest snapshot
 	Fast     bool              // do not pause for the server
 	Progress progress.Reporter // may be nil
 
 	// Package chains sets these.
 	KeepFor time.Duration // how long old chains stay; 0 keeps all
-	// AcrossGap, if not nil, is called before a run continues a backup with a new snapshot, and may forbid that.
-	// The caller has made sure by Passes that the backup is the server's.
-	AcrossGap func() error
+	Since   time.Time     // a full backup begins at the last snapshot written before it, or else at the oldest
+	Alive   time.Time     // the LastAlive of the server's previous run
 }
 
 // From makes files the source. It refuses a backup with a flaw, and a data directory that is known to lack its logs.
@@ -85,6 +84,7 @@ type run struct {
 	ctx  context.Context
 	pace vfs.FS // its reads pause, show progress, and fail when ctx ends
 
+	asked    time.Time // just before the server was asked; zero if it is stopped
 	warnings []string
 }
 
@@ -105,7 +105,7 @@ func newRun(ctx context.Context, opt Options) *run {
 	return &run{Options: opt, ctx: ctx, pace: vfs.Counted(ctx, opt.FS, opt.pacer())}
 }
 
-// ToDir adds to the backup in dir what it lacks. The caller holds a Claim on it.
+// ToDir adds to the backup in dir what it lacks, or returns ErrGap. The caller holds a Claim on it.
 func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	defer progress.Or(opt.Progress).Clear()
 	r := newRun(ctx, opt)
@@ -113,7 +113,7 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	p, err := r.openPlan(endOf(old, func() (*past.Files, error) { return &past.Files{DataDir: dir, Disk: opt.FS}, nil }))
+	p, err := r.openPlan(endOf(old))
 	if err != nil {
 		return Result{}, err
 	}
@@ -127,7 +127,7 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 func ToStore(ctx context.Context, opt Options, old *manifest.Manifest,
 	put func(f manifest.File, content io.Reader) error) (Result, *manifest.Manifest, error) {
 	defer progress.Or(opt.Progress).Clear()
-	p, err := newRun(ctx, opt).openPlan(endOf(old, nil))
+	p, err := newRun(ctx, opt).openPlan(endOf(old))
 	if err != nil {
 		return Result{}, nil, err
 	}
@@ -170,7 +170,11 @@ func (r *run) openPlan(have end) (*plan, error) {
 		}
 		if err == nil {
 			r.Progress.Start("copying", p.toRead, "bytes")
-			p.Warnings = append(p.Warnings, r.warnings...)
+			for _, text := range r.warnings {
+				if !slices.Contains(p.Warnings, text) {
+					p.Warnings = append(p.Warnings, text)
+				}
+			}
 			return p, nil
 		}
 		if i == attempts || !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errNotLogged) && !errors.Is(err, ErrLags) {

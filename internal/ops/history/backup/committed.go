@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
@@ -26,6 +27,10 @@ var ErrLags = errors.New("this server is behind the server that the last backup 
 // ErrNoAddress is the error of an Options.Srvr that does not know the server.
 var ErrNoAddress = errors.New("specify the server's client address with --server")
 
+// IsStopped reports whether an error of Options.Srvr shows that the server does not run. After any other error it may,
+// and a restored copy must not take its place.
+func IsStopped(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
+
 // A reach is how far the data of a server goes.
 type reach struct {
 	least proto.Zxid // the files must have this transaction; none if no server has said so
@@ -40,7 +45,11 @@ func (r *run) ask(dir string) (reach, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return reach{}, err
 	}
+	r.asked = time.Now()
 	srvr, err := r.Srvr()
+	if IsStopped(err) {
+		r.asked = time.Time{}
+	}
 	if errors.Is(err, evidence.ErrOther) && !member { // a single server's files are copied to their end
 		r.warn("%v", err)
 		err = nil

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"time"
 
@@ -16,14 +15,13 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/ops/progress"
-	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
 // Passes reports whether the server's files have the last transaction of a backup, which proves that
 // they continue it. It reads at most one log and one snapshot, and does not ask the server.
 func Passes(ctx context.Context, opt Options, m *manifest.Manifest) (bool, error) {
-	r, have := newRun(ctx, opt), endOf(m, nil)
+	r, have := newRun(ctx, opt), endOf(m)
 	src, err := storage.OpenSource(r.FS, r.DataDir, r.LogDir)
 	if err != nil {
 		return false, err
@@ -83,31 +81,11 @@ const maxLag = time.Minute
 // Lags returns an error if the server is a member that has not got the end of its own ensemble's backup yet.
 // A copy of the members' disks has their lineage too. But it has another epoch, or stays behind.
 func (s Start) Lags(m *manifest.Manifest) error {
-	have := endOf(m, nil)
+	have := endOf(m)
 	found := evidence.Compare(have.beside(s.Lineage, s.Last))
 	mayCatchUp := s.Last.Epoch() == have.zxid.Epoch() && time.Since(have.marks.loggedAt()) < maxLag
 	if found.For(evidence.ExtendChain) == evidence.Wait && mayCatchUp {
 		return refusal(found, evidence.ExtendChain)
 	}
 	return nil
-}
-
-// checkAcrossGap makes sure that the server's snapshot at path has the backup's history, though no log joins them.
-func (r *run) checkAcrossGap(path string, have end, facts evidence.Evidence) error {
-	eldest, err := provenance.Eldest(r.pace, path)
-	if err != nil {
-		return err
-	}
-	files, err := have.open()
-	if err != nil {
-		return err
-	}
-	r.Progress.Start("comparing with the backup", 0, "bytes")
-	paced := vfs.Counted(r.ctx, cmp.Or(files.Disk, vfs.OS), r.pacer())
-	if err := provenance.FindEldest(&facts, paced, files.DataDir, eldest); err != nil {
-		return err
-	}
-	found := evidence.Compare(facts)
-	found.Reason = fmt.Sprintf("the transaction logs have a gap after %s, and %s", have.zxid, found.Reason)
-	return refusal(found, evidence.ExtendBackup)
 }

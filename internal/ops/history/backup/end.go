@@ -12,7 +12,6 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
-	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
@@ -20,6 +19,9 @@ import (
 
 // ErrOtherHistory means that a server's files do not continue the backup.
 var ErrOtherHistory = errors.New("the server's transaction history does not match this backup")
+
+// ErrGap means that no logs lead from the end of the backup to the end of the server's data.
+var ErrGap = errors.New("the transaction logs have a gap since the last backup")
 
 func otherHistory(format string, args ...any) error {
 	return fmt.Errorf("%w: %s (if the server was restored or wiped, back up into a new directory)",
@@ -40,19 +42,17 @@ func refusal(found evidence.Finding, use evidence.Use) error {
 // An end describes how far a backup reaches.
 type end struct {
 	zxid     proto.Zxid // none if the backup is empty
-	marks    marks      // nil if they are unknown
+	marks    marks      // nil if they are unknown, as for an archive
 	lineage  evidence.Lineage
 	logBytes int64 // after its newest snapshot
-
-	open func() (*past.Files, error) // returns its files; nil if they are out of reach
 }
 
 // endOf returns the end of the backup with the manifest m, which is nil if it is empty.
-func endOf(m *manifest.Manifest, open func() (*past.Files, error)) end {
+func endOf(m *manifest.Manifest) end {
 	if m == nil {
 		return end{zxid: none}
 	}
-	e := end{zxid: proto.Zxid(m.Last), marks: marks{}, lineage: provenance.LineageOfBackup(m), open: open}
+	e := end{zxid: proto.Zxid(m.Last), marks: marks{}, lineage: provenance.LineageOfBackup(m)}
 	base := manifest.Zxid(none)
 	maps.Copy(e.marks, m.Marks)
 	for _, f := range m.Files {

@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,10 +11,29 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/progress"
 	"paddock/internal/sys/vfs"
 )
 
 const adviceNewDir = "back up into a new directory"
+
+// Adopt writes a manifest for a backup without manifest.Name, such as that of an early version, or unpacked archives.
+// The caller holds a Claim on dir.
+func Adopt(ctx context.Context, opt Options, dir string) error {
+	defer progress.Or(opt.Progress).Clear()
+	m, err := newRun(ctx, opt).readBackup(dir)
+	if err != nil || m == nil {
+		return err
+	}
+	if m.Time.IsZero() { // the last run is not known, but it came after the server had written these files
+		for _, f := range m.Files {
+			if f.Time.After(m.Time) {
+				m.Time = f.Time
+			}
+		}
+	}
+	return writeDir(opt.FS, dir, nil, m)
+}
 
 // readBackup reads every file of the backup in dir, and returns a manifest of them, or nil if there are none.
 func (r *run) readBackup(dir string) (*manifest.Manifest, error) {

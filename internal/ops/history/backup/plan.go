@@ -13,6 +13,7 @@ import (
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/provenance"
 	"paddock/proto"
 )
@@ -24,7 +25,9 @@ type plan struct {
 	marks  marks   // at Last
 	toRead int64   // Bytes without the headers of logs
 
-	keepFor time.Duration // for the manifest
+	// For the manifest.
+	keepFor time.Duration
+	alive   time.Time
 }
 
 func (r *run) plan(have end) (*plan, error) {
@@ -44,18 +47,11 @@ func (r *run) plan(have end) (*plan, error) {
 	snapshots := s.bases(have.zxid, after, last)
 	logsJoin := found.Relation == evidence.Same && after <= have.zxid
 	p := &plan{Result: Result{Full: !logsJoin, First: have.zxid, Last: last}, keepFor: r.KeepFor}
-	if !s.hasLogs && r.LogDir == "" {
-		p.Warnings = append(p.Warnings, "the source has no logs (if they are elsewhere, write DATADIR,DATALOGDIR)")
-	}
 	if p.Full {
-		base, err := r.addBase(p, snapshots, have)
-		switch {
-		case err != nil || have.zxid == none:
-		case r.AcrossGap != nil:
-			err = r.AcrossGap()
-		case found.Relation == evidence.Unproven && have.open != nil:
-			err = r.checkAcrossGap(p.files[0].source, have, facts)
+		if have.marks != nil { // only archives cross a gap
+			return nil, fmt.Errorf("%w, which ends at %s", ErrGap, have.zxid)
 		}
+		base, err := r.addBase(p, snapshots, have)
 		if err != nil {
 			return nil, cmp.Or(r.ctx.Err(), err)
 		}
@@ -69,6 +65,7 @@ func (r *run) plan(have end) (*plan, error) {
 	if p.marks, err = s.marksAt(last); err != nil {
 		return nil, cmp.Or(r.ctx.Err(), err)
 	}
+	p.alive = r.lastAlive(s, p.marks)
 	if s.lineage.ID != "" {
 		p.marks[manifest.LineageMark] = s.lineage.ID
 	}
@@ -76,6 +73,21 @@ func (r *run) plan(have end) (*plan, error) {
 		err = r.try(r.DataDir, r.LogDir, p.unused(s.snapshots), last)
 	}
 	return p, cmp.Or(r.ctx.Err(), err)
+}
+
+// lastAlive returns the manifest's Alive, for a backup that ends with these marks.
+func (r *run) lastAlive(s *survey, last marks) time.Time {
+	alive := r.asked
+	if alive.IsZero() {
+		alive = last.loggedAt()
+	}
+	if alive.IsZero() { // no log has the last transaction
+		alive = r.Written(s.snapshots[len(s.snapshots)-1].Path)
+	}
+	if r.Alive.After(alive) && !past.InFuture(r.Alive) {
+		return r.Alive
+	}
+	return alive
 }
 
 // survey reads the server's files from the zxid first on, and returns the last committed zxid in them.
@@ -144,7 +156,8 @@ func (s *survey) list(src *storage.Source) (logs []storage.File, err error) {
 // earliest returns the zxid before which no log is needed. The backup ends at have.
 func (r *run) earliest(snapshots []storage.File, have, limit proto.Zxid) proto.Zxid {
 	for _, f := range slices.Backward(snapshots) {
-		if r.Newest && f.Usable && f.Zxid <= limit {
+		wanted := r.Newest || have == none && r.Written(f.Path).Before(r.Since)
+		if wanted && f.Usable && f.Zxid <= limit && (f.Zxid <= have || r.isIntact(f)) {
 			return max(have, f.Zxid)
 		}
 	}
@@ -152,6 +165,16 @@ func (r *run) earliest(snapshots []storage.File, have, limit proto.Zxid) proto.Z
 		return snapshots[0].Zxid
 	}
 	return have
+}
+
+// isIntact checks a snapshot, and warns if it is not.
+func (r *run) isIntact(f storage.File) bool {
+	r.Progress.Start("checking "+f.Name, f.Size, "bytes")
+	_, err := storage.CheckSnapshot(r.pace, f)
+	if err != nil {
+		r.warn("a snapshot is left out: %v", err)
+	}
+	return err == nil
 }
 
 // addBase begins p with the oldest intact snapshot, and returns the end of the backup with it.

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package chains keeps backups in a store, on a schedule (docs/data/schedule.md).
+// Package chains keeps backups in a store (docs/data/backup.md).
 //
-// A chain is a folder with a full backup and its increments. A run changes what a reader sees only
-// by its last write, that of the manifest. So a run may end at any point, and two may overlap.
+// A chain is a full backup and its increments, in a folder or at the top of the store. A run changes what a reader sees
+// only by its last write, that of the manifest. So a run may end at any point, and two may overlap.
 //
-// Several ensembles may write to one target. Notes in the chains group them into histories. A run continues and expires only
-// its own, and a reader must name one (docs/internals/decisions/0024-files-prove-their-ensemble.md).
+// Several ensembles may write to one target. Notes in the chains group them into series, which are
+// histories in the code. A run continues and expires only its own, and a reader must name one
+// (docs/internals/decisions/0024-files-prove-their-ensemble.md).
 package chains
 
 import (
@@ -44,7 +45,8 @@ const (
 // A chain is a folder as it was listed.
 type chain struct {
 	store   store.Store
-	name    string // "" if the store is a single backup
+	name    string // "" for the top of a store, whatever it has; topName for the chain there
+	beside  bool   // it is the chain at the top, and the store has others
 	number  int
 	begun   time.Time
 	objects map[string]store.Object
@@ -58,7 +60,7 @@ type chain struct {
 	archived     bool   // the manifest is archived; expired also sets it for any other object
 }
 
-// list returns the chains in s, oldest first, and the top of s as if it were one.
+// list returns the chains in s, oldest first, and the top of s.
 func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err error) {
 	top = &chain{store: s}
 	if err := top.list(ctx); err != nil {
@@ -87,13 +89,17 @@ func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err err
 	if someEmpty {
 		err = top.checkFolders(ctx)
 	}
+	if first := top.chainAtTop(); first.hasData() || first.unfinished() {
+		first.beside = len(all) > 0
+		all = slices.Insert(all, 0, first)
+	}
 	return all, top, err
 }
 
 // checkFolders returns errVanished if the folders have changed since c was listed. A run that has removed chains
 // has begun others, and a run that saw neither would begin a second history.
 func (c *chain) checkFolders(ctx context.Context) error {
-	_, folders, err := c.store.List(ctx, c.name)
+	_, folders, err := c.store.List(ctx, c.folder())
 	if err == nil && !slices.Equal(folders, c.folders) {
 		return fmt.Errorf("a chain in %s %w", c, errVanished)
 	}
@@ -101,17 +107,32 @@ func (c *chain) checkFolders(ctx context.Context) error {
 }
 
 func (c *chain) list(ctx context.Context) error {
-	objects, folders, err := c.store.List(ctx, c.name)
+	objects, folders, err := c.store.List(ctx, c.folder())
 	c.objects, c.folders = map[string]store.Object{}, folders
 	for _, o := range objects {
-		c.objects[o.Name] = o
+		if c.name != topName || isPartOfChain(o.Name) {
+			c.objects[o.Name] = o
+		}
 	}
 	return err
 }
 
-func (c *chain) String() string { return c.store.Path(c.name) }
+func (c *chain) folder() string {
+	if c.name == topName {
+		return ""
+	}
+	return c.name
+}
 
-func (c *chain) key(object string) string { return path.Join(c.name, object) }
+// String returns a path from which a Source reads only c.
+func (c *chain) String() string {
+	if c.beside {
+		return c.store.Path(topName)
+	}
+	return c.store.Path(c.folder())
+}
+
+func (c *chain) key(object string) string { return path.Join(c.folder(), object) }
 
 func (c *chain) has(object string) bool {
 	_, ok := c.objects[object]
@@ -138,7 +159,8 @@ func (c *chain) addNotes(ctx context.Context, notes []string) error {
 	return nil
 }
 
-func (c *chain) unfinished() bool { return c.has(marker) && !c.hasManifest() }
+// unfinished also holds if a run was killed while it wrote the marker in a directory.
+func (c *chain) unfinished() bool { return (c.has(marker) || c.has(marker+".tmp")) && !c.hasManifest() }
 
 // gone reports whether a run has removed c since it was listed, or is at it.
 func (c *chain) gone(ctx context.Context) bool {
@@ -179,7 +201,7 @@ func (c *chain) checkRestorable(ctx context.Context) error {
 	if err := c.check(ctx); err != nil {
 		return err
 	}
-	first := objectsOf(c.Files[0])[0]
+	first := objectsOf(c.Base())[0]
 	if class := c.objects[first].Class; class == "" || class == "STANDARD" { // spares most runs the request
 		return nil
 	}

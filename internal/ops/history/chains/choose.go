@@ -7,58 +7,77 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/store"
 )
 
-// IsTarget reports whether name is a URL, a directory of chains, or a copy of a chain from S3.
-func IsTarget(name string) bool {
+// isTarget reports whether name is a URL, a directory with chain folders, a copy of a chain from S3, or an
+// unfinished chain. The files of any other directory can be read as they are.
+func isTarget(name string) bool {
 	entries, _ := os.ReadDir(name)
 	return store.IsURL(name) || slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return e.IsDir() && chainName.MatchString(e.Name()) || firstPiece.MatchString(e.Name())
+		isFolder := e.IsDir() && chainName.MatchString(e.Name())
+		isUnfinished := e.Name() == marker && !hasManifest(name)
+		return isFolder || isUnfinished || firstPiece.MatchString(e.Name())
 	})
 }
 
-// In reports whether name is a target, or DESTINATION@SERIES.
-func In(name string) bool {
-	if _, err := os.Stat(name); err != nil {
-		name, _ = cutHistory(name)
-	}
-	return IsTarget(name)
+func hasManifest(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, manifest.Name))
+	return err == nil
 }
 
-var chainNumber = regexp.MustCompile(`^\d{1,6}$`)
+// In reports whether name needs a Source: it is a target, DESTINATION@SERIES or DESTINATION/000000.
+func In(name string) bool {
+	if _, err := os.Stat(name); err == nil {
+		return isTarget(name)
+	}
+	place, _ := cutPart(name)
+	return isTarget(place) || hasManifest(place)
+}
 
-// cutHistory splits DESTINATION@SERIES. SERIES is the name or the number of a chain, and "" for any other name.
-func cutHistory(name string) (target, history string) {
+// cutPart splits DESTINATION@SERIES and DESTINATION/000000. part keeps its first character, and is "" for other names.
+func cutPart(name string) (place, part string) {
+	for _, separator := range []string{"/", string(filepath.Separator)} {
+		if place, ok := strings.CutSuffix(name, separator+topName); ok {
+			return place, "/" + topName
+		}
+	}
 	i := strings.LastIndexByte(name, '@')
-	if history = name[i+1:]; i > 0 && (chainName.MatchString(history) || chainNumber.MatchString(history)) {
-		return name[:i], history
+	if history := name[i+1:]; i > 0 && (chainName.MatchString(history) || chainNumber.MatchString(history)) {
+		return name[:i], name[i:]
 	}
 	return name, ""
 }
 
-// CheckNoHistory refuses DESTINATION@SERIES as the name of a whole target. A backup into a new place of that
-// name would hide the history, and a restore would then read the wrong ensemble's data.
+var chainNumber = regexp.MustCompile(`^\d{1,6}$`)
+
+// CheckNoHistory refuses DESTINATION@SERIES or DESTINATION/000000 as a target. A backup into a new place of that
+// name would hide those chains, and a restore would then read the wrong ensemble's data.
 func CheckNoHistory(ctx context.Context, name string) error {
-	if _, history := cutHistory(name); history == "" {
+	if _, part := cutPart(name); part == "" {
 		return nil
 	}
 	s := &Source{Name: name}
 	t, err := s.survey(ctx)
-	if err != nil || s.history == "" || len(t.all) == 0 {
+	if err != nil || len(t.all) == 0 {
 		return nil // the command itself reports a store that fails
 	}
-	return fmt.Errorf("%s selects one ensemble's backups, and can be used only for reading. "+
+	if selects := s.history != "" || s.onlyTop && t.all[0].name == topName; !selects {
+		return nil
+	}
+	return fmt.Errorf("%s selects a part of the backups, and can be used only for reading. "+
 		"Specify the whole backup destination, %s",
 		name, t.top)
 }
 
-// connect opens the store, once. A place that has @1 in its own name stays readable.
+// connect opens the store, once. A place that has @1 or 000000 in its own name stays readable.
 func (s *Source) connect(ctx context.Context) error {
 	if s.store != nil {
 		return nil
@@ -67,10 +86,13 @@ func (s *Source) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if place, history := cutHistory(s.Name); history != "" {
+	if place, part := cutPart(s.Name); part != "" {
 		objects, folders, _ := opened.List(ctx, "") // the key may have no right there
 		if len(objects)+len(folders) == 0 {
-			s.history = history
+			history, isHistory := strings.CutPrefix(part, "@")
+			if s.onlyTop = !isHistory; isHistory {
+				s.history = history
+			}
 			opened, err = store.Open(ctx, place)
 		}
 	}
@@ -81,7 +103,7 @@ func (s *Source) connect(ctx context.Context) error {
 }
 
 // ErrSeveralHistories means that a source must be named as DESTINATION@SERIES.
-var ErrSeveralHistories = errors.New("histories of different ensembles")
+var ErrSeveralHistories = errors.New("backup series of different ensembles")
 
 // several lists the histories of t. The newest would be a guess: it may be that of an empty replacement, or of a copy.
 func (t *target) several() error {
@@ -94,9 +116,9 @@ func (t *target) choose(name string) (*history, error) {
 	if name == "" && len(t.histories) > 1 {
 		return nil, t.several()
 	}
-	number, _ := strconv.Atoi(name)
+	number, notNumber := strconv.Atoi(name)
 	matches := func(other string) bool {
-		return name == "" || other == name || strings.HasPrefix(other, fmt.Sprintf("%06d-", number))
+		return name == "" || other == name || notNumber == nil && strings.HasPrefix(other, fmt.Sprintf("%06d", number))
 	}
 	named := func(l *line) bool {
 		return matches(l.name) || slices.ContainsFunc(l.chains, func(c *chain) bool { return matches(c.name) })

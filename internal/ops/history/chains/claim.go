@@ -49,7 +49,7 @@ func (l *line) claims(kind string) (all []claim) {
 	return all
 }
 
-// historiesOf joins lines by their claims. A claim holds only while the history that it names has had no run
+// historiesOf joins lines by their claims. A claim holds only while the history that it names has not been alive
 // since: two ensembles that both write are two histories, whatever data they began with.
 func historiesOf(lines []*line) []*history {
 	t := new(target)
@@ -69,7 +69,7 @@ func historiesOf(lines []*line) []*history {
 // join applies a claim of l on the line named, which is nil if its chains are gone.
 func (t *target) join(l, named *line, c claim) {
 	ours, theirs := t.historyOf(l), t.historyOf(named)
-	if theirs == nil || theirs == ours || !slices.Contains(theirs.lines, named) || theirs.lastRun().After(c.since) {
+	if theirs == nil || theirs == ours || !slices.Contains(theirs.lines, named) || theirs.lastAlive().After(c.since) {
 		return
 	}
 	if c.kind == continues {
@@ -78,4 +78,21 @@ func (t *target) join(l, named *line, c claim) {
 		ours.replaced = slices.Concat(ours.replaced, theirs.lines, theirs.replaced)
 	}
 	t.histories = slices.DeleteFunc(t.histories, func(h *history) bool { return h == theirs })
+}
+
+// inherited returns the notes of the claims of l and of the lines that it continues, on chains that still exist.
+// Each new chain repeats them. Otherwise they could expire before the chains that they name, and split the history.
+func (t *target) inherited(l *line) (notes []string) {
+	lines := []*line{l}
+	if h := t.historyOf(l); slices.Contains(h.lines, l) {
+		lines = h.lines[:slices.Index(h.lines, l)+1]
+	}
+	for _, l := range lines {
+		for _, c := range slices.Concat(l.claims(continues), l.claims(replaces)) {
+			if lineOf(t.lines, c.chain) != nil {
+				notes = append(notes, fmt.Sprintf("%s%s-%d", c.kind, c.chain, c.since.UnixMilli()))
+			}
+		}
+	}
+	return notes
 }

@@ -79,7 +79,7 @@ func (s *Source) receive(ctx context.Context, c *chain, write func(io.Writer) er
 		out.Close()
 	}()
 	base := path.Base(s.Name)
-	files, err := past.Receive(ctx, cmp.Or(c.name, base), in, progress.Or(s.Progress))
+	files, err := past.Receive(ctx, cmp.Or(c.folder(), base), in, progress.Or(s.Progress))
 	in.CloseWithError(fs.ErrClosed)
 	if cause := <-written; cause != nil && !errors.Is(cause, fs.ErrClosed) {
 		return nil, cause

@@ -16,7 +16,7 @@ import (
 	"paddock/proto"
 )
 
-// A line is chains that one ensemble has written, each of which the logs join to another.
+// A line is chains that one ensemble has written. Each was begun by a server that had the end of another.
 type line struct {
 	name   string   // that of its first chain, even after that is removed
 	chains []*chain // oldest first
@@ -51,11 +51,11 @@ func (h *history) name() string { return h.lines[0].name }
 
 func (h *history) last() *line { return h.lines[len(h.lines)-1] }
 
-// lastRun is zero if no chain has a manifest, since no run can continue such chains.
-func (h *history) lastRun() (t time.Time) {
+// lastAlive is zero if no chain has a manifest, since no run can continue such chains.
+func (h *history) lastAlive() (t time.Time) {
 	for _, l := range h.lines {
-		if l.head != nil && l.head.Time.After(t) {
-			t = l.head.Time
+		if l.head != nil && l.head.LastAlive().After(t) {
+			t = l.head.LastAlive()
 		}
 		if l.archived() && l.newest().lastWritten().After(t) {
 			t = l.newest().lastWritten()
@@ -135,6 +135,11 @@ func linesOf(ctx context.Context, chains []*chain) (lines []*line, err error) {
 	for i, c := range chains {
 		for _, name := range slices.Concat(c.notes(follows), c.notes(historyNote)) {
 			sets.join(c.name, name)
+		}
+		if c.name == topName { // only its manifest says when it began
+			if _, err := c.readable(ctx); err != nil {
+				return nil, err
+			}
 		}
 		if c.isNoted() {
 			continue

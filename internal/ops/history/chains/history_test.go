@@ -134,7 +134,7 @@ func (r *rig) wantZnodes(history, at, want string) {
 func (r *rig) wantQuestion(histories int) {
 	r.Helper()
 	_, err := r.open("", "now")
-	if !errors.Is(err, ErrSeveralHistories) || strings.Count(err.Error(), "history=") != histories {
+	if !errors.Is(err, ErrSeveralHistories) || strings.Count(err.Error(), "series=") != histories {
 		r.Fatalf("got %v, want a list of %d histories", err, histories)
 	}
 }

@@ -66,6 +66,9 @@ func (c *chain) load(ctx context.Context) error {
 		}
 	}
 	c.Manifest, c.lastManifest, c.tag = m, last, tag
+	if c.name == topName {
+		c.begun = m.Base().Time
+	}
 	return nil
 }
 

@@ -35,7 +35,7 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 		r.Others = len(others)
 		r.warnf("%s also holds the backups of another ensemble or of an earlier one. They do not expire, "+
 			"and a restore must specify a backup series; this server's series is %s. "+
-			"Give each ensemble its own destination, and remove unneeded series with paddock backup histories:%s",
+			"Give each ensemble its own destination, and remove unneeded series with paddock backup series:%s",
 			t.top, t.historyOf(own).name(), describe(others))
 	}
 	for _, c := range t.all {
@@ -87,7 +87,7 @@ func (r *run) ofOtherEnsembles(ctx context.Context, t *target, own *line) (other
 // RemoveHistory removes the chains of the history with this name, and returns their paths, also after an error.
 // A number is not enough here: one wrong digit would remove another ensemble's backups.
 func RemoveHistory(ctx context.Context, s store.Store, name string, dryRun bool) (removed []string, err error) {
-	if _, isDir := s.(store.Dir); isDir && !dryRun && IsTarget(s.Path("")) {
+	if _, isDir := s.(store.Dir); isDir && !dryRun && isTarget(s.Path("")) {
 		unlock, err := lockDir(ctx, s.Path(""))
 		if err != nil {
 			return nil, err

@@ -14,6 +14,7 @@ import (
 
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/dirlock"
 	"paddock/internal/sys/duration"
@@ -22,7 +23,8 @@ import (
 // Options describe one run.
 type Options struct {
 	backup.Options
-	// Unattended begins a new history if the server continues none in the target. Otherwise that is an error.
+	// Unattended begins a new history if the server continues none in the target. Otherwise that is an error,
+	// and a directory gets no chain because of its age.
 	Unattended bool
 }
 
@@ -37,6 +39,7 @@ type Report struct {
 // Added is what a run has added to a chain.
 type Added struct {
 	Chain string // its path
+	Alone bool   // it is at the top of a directory without other chains, and the run is not unattended
 	backup.Result
 }
 
@@ -113,13 +116,13 @@ func (r *run) add(ctx context.Context, waited bool) error {
 	if err != nil {
 		return err
 	}
-	for name := range t.top.objects {
-		if manifest.IsName(name) || manifest.IsFileName(name) {
-			return fmt.Errorf("%s is a single backup, made without --every or --keep-for: "+
-				"use a new directory with these flags", t.top)
-		}
+	if t, err = r.adoptTop(ctx, t); err != nil {
+		return err
 	}
-	if len(t.lines) == 0 {
+	switch {
+	case len(t.lines) == 0 && r.isPlain():
+		return r.beginTop(ctx, t)
+	case len(t.lines) == 0:
 		return r.beginChain(ctx, t, "", nil)
 	}
 	own, err := t.ownLine(ctx, r.Options.Options)
@@ -139,19 +142,21 @@ func (r *run) add(ctx context.Context, waited bool) error {
 	return r.beginLine(ctx, t)
 }
 
-// A restoredError ends a line whose server has got the data of another history. It has the claims of the next line.
-type restoredError struct{ claims []claim }
-
-func (restoredError) Error() string {
-	return "the server was restored from a different lineage (cluster ID)"
-}
+// isPlain reports whether the run keeps to one chain while it can. Nothing expires, so more would fill the disk.
+func (r *run) isPlain() bool { return r.dir && !r.Unattended }
 
 // continueLine adds to the last chain of own, and begins the next one if that is due or needed.
 func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
+	superseded := t.historyOf(own).last() != own
+	if superseded && r.isStopped() { // its next chain would be the newest, and a restore would give the old data
+		return fmt.Errorf("the server is stopped, and another server has continued its backup series in %s: "+
+			"stop this backup job, or give it another destination", t.top)
+	}
 	notes, err := t.notesOnOthers(ctx, r.Options.Options, own)
 	if err != nil {
 		return err
 	}
+	r.Alive = own.head.LastAlive()
 	last := own.newest()
 	err = last.load(ctx)
 	if err == nil && !r.dir { // ToDir checks a directory, and pauses for the server
@@ -159,48 +164,60 @@ func (r *run) continueLine(ctx context.Context, t *target, own *line) error {
 	}
 	if err == nil {
 		// This comes before a new chain too, so that no moment falls between the two.
-		err = r.extend(ctx, last, func() error { return r.checkGap(ctx, t, own) })
+		err = r.extend(ctx, last)
 	}
 	if flaw, ok := errors.AsType[*manifest.Flaw](err); ok {
 		err = damage{flaw}
 	}
-	restored, isRestored := errors.AsType[restoredError](err)
+	badLogs := past.IsDamage(err) || errors.Is(err, past.ErrDigest)
+	gap := errors.Is(err, backup.ErrGap) || r.Newest && badLogs
 	switch {
-	case isRestored:
-		r.warnf("starting a new chain with a full backup: %v than that of %s", restored, last)
-		return r.beginChain(ctx, t, "", notesOf(restored.claims))
 	case isDamage(err) && last.gone(ctx):
 		return fmt.Errorf("%s %w", last, errVanished)
 	case isDamage(err), isArchived(err):
 		r.warnf("starting a new chain with a full backup: %v", err)
+	case gap && superseded:
+		// A member that was away still has its logs from before a restore. Its data does not belong into that line.
+		return backup.ErrOtherHistory
+	case gap:
+		r.warnf("starting a new chain with a full backup: %v", err)
+		return r.crossGap(ctx, t, own, notes)
 	case err != nil:
 		return err
-	case time.Since(last.begun).Abs() < r.span():
+	case r.isPlain(), time.Since(last.begun).Abs() < r.span():
 		return last.addNotes(ctx, notes)
+	default:
+		r.Since = last.begun // so any period of one span lies in one chain, as undo needs it
 	}
-	return r.beginChain(ctx, t, own.name, append(notes, follows+last.name))
+	return r.beginChain(ctx, t, own.name, slices.Concat(notes, t.inherited(own), []string{follows + last.name}))
 }
 
-// checkGap returns a restoredError if the gap in the server's logs is a restore from another history in the target.
-// That is how a new cluster gets the data of a lost one.
-func (r *run) checkGap(ctx context.Context, t *target, own *line) error {
-	if slices.Contains(t.historyOf(own).replaced, own) {
-		// A member that is behind still has its logs from before the restore. Its data does not belong into that line.
-		return backup.ErrOtherHistory
+func (r *run) isStopped() bool {
+	if r.Srvr == nil {
+		return false
 	}
-	if len(t.others(own)) == 0 {
-		return nil
+	_, err := r.Srvr()
+	return backup.IsStopped(err)
+}
+
+// crossGap begins a chain with these notes in own. But if the gap in the server's logs is a restore from another
+// history in the target, it begins a line of that one. That is how a new cluster gets the data of a lost one.
+func (r *run) crossGap(ctx context.Context, t *target, own *line, notes []string) error {
+	if len(t.others(own)) > 0 {
+		start, err := backup.StartOf(ctx, r.Options.Options)
+		if err != nil {
+			return err
+		}
+		claims, err := descent{start, r.Options.Options, own}.claims(ctx, t)
+		if err != nil {
+			return err
+		}
+		leavesOwn := func(c claim) bool { return c.kind == replaces && c.chain == own.newest().name }
+		if _, hasParent := parentIn(claims); hasParent && slices.ContainsFunc(claims, leavesOwn) {
+			return r.beginClaiming(ctx, t, claims)
+		}
 	}
-	start, err := backup.StartOf(ctx, r.Options.Options)
-	if err != nil {
-		return err
-	}
-	claims, err := descent{start, r.Options.Options, own}.claims(ctx, t)
-	leavesOwn := slices.ContainsFunc(claims, func(c claim) bool { return c.kind == replaces && c.chain == own.newest().name })
-	if _, hasParent := parentIn(claims); leavesOwn && hasParent {
-		return restoredError{claims}
-	}
-	return err
+	return r.beginChain(ctx, t, own.name, slices.Concat(notes, t.inherited(own)))
 }
 
 // beginLine begins a chain for a server whose logs continue none in the target.
@@ -232,10 +249,19 @@ func (r *run) beginLine(ctx context.Context, t *target) error {
 	case isDamage(newest.load(ctx)) && !newest.unfinished(), newest.archived:
 		r.warnf("starting a new chain with a full backup: %v", newest.load(ctx))
 	default:
-		r.warnf("starting a new chain with a full backup: the server's history matches no backup chain in %s; "+
+		r.warnf("starting a new chain with a full backup: the server's data matches no backup chain in %s; "+
 			"the server was restored or wiped, or belongs to another ensemble", t.top)
 	}
-	return r.beginChain(ctx, t, "", notesOf(claims))
+	return r.beginClaiming(ctx, t, claims)
+}
+
+// beginClaiming begins a line with these claims.
+func (r *run) beginClaiming(ctx context.Context, t *target, claims []claim) error {
+	notes := notesOf(claims)
+	if parent, ok := parentIn(claims); ok {
+		notes = append(notes, t.inherited(lineOf(t.lines, parent))...)
+	}
+	return r.beginChain(ctx, t, "", notes)
 }
 
 // beginChain begins a chain with these notes in a line. The line "" is a new one.
@@ -245,8 +271,9 @@ func (r *run) beginChain(ctx context.Context, t *target, line string, notes []st
 		next.number += t.all[n-1].number
 	}
 	next.name = fmt.Sprintf("%06d-%s-%04x", next.number, time.Now().UTC().Format(timeLayout), rand.N(1<<16))
-	next.planned = append(notes, historyNote+cmp.Or(line, next.name))
-	return r.extend(ctx, next, nil)
+	notes = append(notes, historyNote+cmp.Or(line, next.name))
+	next.planned = slices.Compact(slices.Sorted(slices.Values(notes)))
+	return r.extend(ctx, next)
 }
 
 func (r *run) warnf(format string, args ...any) {
@@ -263,15 +290,16 @@ func (r *run) span() time.Duration {
 	return min(day, r.KeepFor/chains)
 }
 
-func (r *run) extend(ctx context.Context, c *chain, acrossGap func() error) (err error) {
+func (r *run) extend(ctx context.Context, c *chain) (err error) {
 	added, opt := Added{Chain: c.String()}, r.Options.Options
-	opt.AcrossGap = acrossGap
+	added.Alone = r.isPlain() && c.name == topName && !c.beside
+	opt.Newest = opt.Newest && c.Manifest == nil // an increment skips no log
 	if !r.dir {
 		added.Result, err = c.upload(ctx, opt)
 	} else if c.Manifest != nil {
-		added.Result, err = backup.ToDir(ctx, opt, c.String())
+		added.Result, err = backup.ToDir(ctx, opt, r.store.Path(c.folder()))
 	} else if err = c.begin(ctx); err == nil {
-		added.Result, err = backup.ToDir(ctx, opt, c.String())
+		added.Result, err = backup.ToDir(ctx, opt, r.store.Path(c.folder()))
 	}
 	if err != nil {
 		return err

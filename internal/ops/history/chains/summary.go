@@ -27,7 +27,7 @@ func Histories(ctx context.Context, s store.Store) (all []Summary, err error) {
 		return nil, err
 	}
 	if len(t.histories) == 0 {
-		return nil, fmt.Errorf("%s has no backups made with --every or --keep-for", t.top)
+		return nil, fmt.Errorf("%s has no backups", t.top)
 	}
 	for _, h := range t.histories {
 		all = append(all, h.summary())
@@ -38,6 +38,9 @@ func Histories(ctx context.Context, s store.Store) (all []Summary, err error) {
 func (h *history) summary() Summary {
 	chains := chainsOf(h.lines...)
 	s := Summary{Name: h.name(), Begun: past.Stamp(chains[0].begun.UnixMilli()), LastRun: "unknown", Last: "unknown", Chains: len(chains)}
+	if chains[0].begun.IsZero() {
+		s.Begun = "unknown"
+	}
 	for _, c := range chains {
 		for _, o := range c.objects {
 			s.Bytes += o.Size
@@ -55,7 +58,7 @@ func describe(histories []*history) string {
 	var text strings.Builder
 	for _, h := range histories {
 		s := h.summary()
-		fmt.Fprintf(&text, "\n  history=%s begun=%s last_run=%s last=%s chains=%d bytes=%d", s.Name, s.Begun, s.LastRun, s.Last, s.Chains, s.Bytes)
+		fmt.Fprintf(&text, "\n  series=%s begun=%s last_run=%s last=%s chains=%d bytes=%d", s.Name, s.Begun, s.LastRun, s.Last, s.Chains, s.Bytes)
 		if h.last().archived() {
 			text.WriteString(" (archived and unreadable, so it may belong to the same ensemble)")
 		}

@@ -32,6 +32,7 @@ const version = 1
 type Manifest struct {
 	Version int       `json:"version"`
 	Time    time.Time `json:"time"`            // of the last run that succeeded
+	Alive   time.Time `json:"alive,omitzero"`  // see LastAlive
 	After   *Zxid     `json:"after,omitempty"` // of an archive that needs an earlier one: where that ends
 	Last    Zxid      `json:"last"`
 	// Marks tell this history from others that have the zxid Last. They let a run continue the backup without its files.
@@ -39,6 +40,26 @@ type Manifest struct {
 	Files []File            `json:"files"`
 	// KeepSeconds is the --keep-for of the last run of a chain; 0 if it had none, or was of an earlier version.
 	KeepSeconds int64 `json:"keep_seconds,omitempty"`
+}
+
+// LastAlive returns the last time at which the server is not known to have been stopped. Runs on the files of a stopped
+// server advance only Time.
+func (m *Manifest) LastAlive() time.Time {
+	if m.Alive.IsZero() {
+		return m.Time
+	}
+	return m.Alive
+}
+
+// Base returns the oldest snapshot. m must have a file. Unpacked archives leave their files in any order.
+func (m *Manifest) Base() File {
+	base := m.Files[0]
+	for _, f := range m.Files {
+		if !f.IsLog() && (base.IsLog() || f.First < base.First) {
+			base = f
+		}
+	}
+	return base
 }
 
 // LineageMark is the key in Marks of the id of a settled lineage.

@@ -13,17 +13,17 @@ import (
 	"paddock/internal/ops/history/store"
 )
 
-func historiesCommand() *cobra.Command {
+func seriesCommand() *cobra.Command {
 	var remove string
 	var dryRun, json bool
 	cmd := &cobra.Command{
-		Use:   "histories DIR|s3://BUCKET/PREFIX [--remove SERIES]",
+		Use:   "series DIR|s3://BUCKET/PREFIX [--remove SERIES]",
 		Short: "list or remove backup series",
 		Long: `List the backup series (one per ensemble) in a destination. Inactive series never expire.
 --remove permanently deletes a series, unless it is the only one.
 
 The exit status is 1 if the command fails or refuses, and 2 for a usage error.`,
-		Example: `  paddock backup histories s3://backups/zk --remove 000002-20260131T120000Z-5c1e --dry-run`,
+		Example: `  paddock backup series s3://backups/zk --remove 000002-20260131T120000Z-5c1e --dry-run`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) != 1 || args[0] == "":
@@ -51,7 +51,7 @@ The exit status is 1 if the command fails or refuses, and 2 for a usage error.`,
 			if err != nil {
 				return err
 			}
-			return output.Histories(out, json, all)
+			return output.Series(out, json, all)
 		},
 	}
 	cmd.Flags().StringVar(&remove, "remove", "", "delete the backup series with the full name `SERIES`")
