@@ -25,6 +25,16 @@ type line struct {
 
 func (l *line) newest() *chain { return l.chains[len(l.chains)-1] }
 
+// highest returns the highest zxid in the chains that are loaded. The head is one of them.
+func (l *line) highest() (z proto.Zxid) {
+	for _, c := range l.chains {
+		if c.Manifest != nil {
+			z = max(z, proto.Zxid(c.Last))
+		}
+	}
+	return z
+}
+
 // archived reports whether the end of the line is unknown because its manifest is archived.
 func (l *line) archived() bool {
 	return l.head == nil && slices.ContainsFunc(l.chains, func(c *chain) bool { return c.archived })

@@ -28,6 +28,7 @@ type Files struct {
 	Disk            vfs.FS         // nil is the operating system's
 	Trusted         bool           // they are not compared with a manifest
 	AcceptLoss      bool           // Source loads a tree though transactions are missing, and warns of them
+	Beyond          proto.Zxid     // the highest zxid in the backup chains that continue these files; 0 if none is known
 
 	Progress progress.Reporter // may be nil
 	Warn     func(string)      // receives the limits of an answer, each once; may be nil
