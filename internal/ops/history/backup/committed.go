@@ -33,8 +33,9 @@ func IsStopped(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 // A reach is how far the data of a server goes.
 type reach struct {
-	least proto.Zxid // the files must have this transaction; none if no server has said so
-	limit proto.Zxid // later ones may not be committed; storage.Latest if all count
+	least    proto.Zxid // the files must have this transaction; none if no server has said so
+	limit    proto.Zxid // later ones may not be committed; storage.Latest if all count
+	reported proto.Zxid // by the server of the files; none if it has not said
 }
 
 // ask asks the server of the snapshots in dir. A member must answer, since its log may end in
@@ -50,9 +51,10 @@ func (r *run) ask(dir string) (reach, error) {
 	if IsStopped(err) {
 		r.asked = time.Time{}
 	}
+	reported := srvr.Zxid
 	if errors.Is(err, evidence.ErrOther) && !member { // a single server's files are copied to their end
 		r.warn("%v", err)
-		err = nil
+		reported, err = none, nil
 	}
 	if srvr.Mode == "read-only" { // its tree may hold proposals
 		err = errors.New("the server is read-only")
@@ -69,10 +71,10 @@ func (r *run) ask(dir string) (reach, error) {
 			r.warn("cannot get the server's last zxid, so the backup ends at the last transaction in its files: %v",
 				err)
 		}
-		return reach{none, storage.Latest}, nil
+		return reach{none, storage.Latest, none}, nil
 	}
 	// The zxid is the last that it has applied. After an election it may be the new epoch with the counter 0.
-	to := reach{srvr.Zxid, storage.Latest}
+	to := reach{srvr.Zxid, storage.Latest, reported}
 	if srvr.Zxid.Counter() == 0 {
 		to.least = none
 	}
