@@ -184,6 +184,9 @@ func pastCommand(opt *pastFlags, run func(context.Context, *past.Files, *output.
 		if cmd.Name() == "diff" && since.IsLatest() { // there it means now, and not the beginning
 			since, until = until, since
 		}
+		if cmd.Name() == "history" && since.IsLatest() { // so that a backup names the chains that are not read
+			since = past.AtZxid(0)
+		}
 		var files *past.Files
 		var err error
 		if cmd.Flags().Changed("from") {
