@@ -30,6 +30,7 @@ type scheduleFlags struct {
 	every, keepFor time.Duration
 	metrics        string
 	dryRun         bool
+	mount          *chains.Mount // nil without --every
 }
 
 func (s *scheduleFlags) define(cmd *cobra.Command) {
@@ -100,6 +101,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		return err
 	}
 	var schedule chains.Schedule
+	b.schedule.mount = new(chains.Mount)
 	log := slog.New(slog.NewTextHandler(logging.Stderr(), nil))
 	if b.schedule.metrics != "" {
 		port, err := exporter.ServeBackups(b.schedule.metrics, schedule.Status, log)
@@ -141,7 +143,8 @@ func (b *backupFlags) runChains(ctx context.Context, to string) (chains.Report, 
 	}
 	announceNewDestination(to)
 	run.KeepFor = b.schedule.keepFor
-	return chains.Run(ctx, target, chains.Options{Options: run.Options, Unattended: b.schedule.given()})
+	opt := chains.Options{Options: run.Options, Unattended: b.schedule.given(), Mount: b.schedule.mount}
+	return chains.Run(ctx, target, opt)
 }
 
 // verifyChains goes on after a chain that fails: the others may be what is left.

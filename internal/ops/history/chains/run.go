@@ -26,6 +26,7 @@ type Options struct {
 	// Unattended begins a new history if the server continues none in the target. Otherwise that is an error,
 	// and a directory gets no chain because of its age.
 	Unattended bool
+	Mount      *Mount // shared by the runs of a schedule; may be nil
 }
 
 // A Report says what a run has done. It is valid after an error too.
@@ -47,20 +48,26 @@ type Added struct {
 type run struct {
 	Options
 	Report
-	store store.Store
-	dir   bool   // the store is a directory, and this run holds its lock
-	own   string // the name of a chain of the server; "" while none is known
+	store  store.Store
+	dir    bool   // the store is a directory, and this run holds its lock
+	device string // of the directory, when the run began
+	own    string // the name of a chain of the server; "" while none is known
 }
 
 // Run continues the server's last chain in s, begins a new one if that is due or needed, and removes its old ones.
 func Run(ctx context.Context, s store.Store, opt Options) (Report, error) {
 	r := &run{Options: opt, store: s}
+	r.Mount = cmp.Or(r.Mount, new(Mount))
 	if _, r.dir = s.(store.Dir); r.dir {
+		if err := r.Mount.check(ctx, s); err != nil { // before the lock creates the directory
+			return Report{}, err
+		}
 		unlock, err := lockDir(ctx, s.Path(""))
 		if err != nil {
 			return Report{}, err
 		}
 		defer unlock()
+		r.device = nearestDevice(s.Path(""))
 	}
 	err := r.addPatiently(ctx)
 	if len(r.Added) > 0 || r.dir && ctx.Err() == nil {
@@ -310,6 +317,7 @@ func (r *run) extend(ctx context.Context, c *chain) (err error) {
 		r.store.Delete(ctx, c.key(marker))
 	}
 	r.own = c.name
+	*r.Mount = Mount{c.name, r.device}
 	r.Added, r.Warnings = append(r.Added, added), append(r.Warnings, added.Warnings...)
 	return nil
 }
