@@ -57,13 +57,25 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	if i := slices.IndexFunc(t.all, func(c *chain) bool { return c.archived }); i >= 0 {
 		r.warnf("--keep-for does not remove archived chains, such as %s: let the bucket expire them", t.all[i])
 	}
+	old, spared := spareOld(old, r.KeepFor)
 	for _, c := range old {
 		if err := c.remove(ctx); err != nil {
 			return err
 		}
 		r.Removed = append(r.Removed, c.String())
 	}
-	return nil
+	return spared
+}
+
+// spareOld returns the expired chains that a run may remove, and an error if there are others. A period of minutes
+// beside chains that are days old was probably meant as months.
+func spareOld(expired []*chain, keepFor time.Duration) ([]*chain, error) {
+	rest := slices.DeleteFunc(slices.Clone(expired), func(c *chain) bool { return time.Since(c.ended()) > 24*time.Hour })
+	if keepFor >= time.Hour || len(rest) == len(expired) {
+		return expired, nil
+	}
+	return rest, fmt.Errorf("--keep-for is less than an hour (m means minutes), so the chains that are older than "+
+		"a day are kept (%d of them): to delete them, run once with --keep-for 1h", len(expired)-len(rest))
 }
 
 // ofOtherEnsembles returns the histories that the server has not written. It leaves out those that its logs pass
@@ -125,7 +137,8 @@ type Old struct {
 }
 
 // Expired returns the chains in s that a run removes if it keeps the time after limit. It changes nothing.
-// It calls server only if s holds several histories, and otherwise takes the one for the server's.
+// It fails where the run would. It calls server only if s holds several histories,
+// and otherwise takes the one for the server's.
 func Expired(ctx context.Context, s store.Store, limit time.Time, server func() (backup.Options, error)) (found []Old, err error) {
 	t, err := survey(ctx, s)
 	if err != nil || len(t.histories) == 0 {
@@ -145,6 +158,9 @@ func Expired(ctx context.Context, s store.Store, limit time.Time, server func() 
 		}
 	}
 	old, err := t.historyOf(own).expired(ctx, own, limit)
+	if err == nil {
+		old, err = spareOld(old, time.Since(limit))
+	}
 	for _, c := range old {
 		found = append(found, Old{c.String(), c.ended()})
 	}
