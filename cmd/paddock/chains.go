@@ -100,7 +100,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 	if err := load(b.conn); err != nil {
 		return err
 	}
-	var schedule chains.Schedule
+	schedule := chains.Schedule{Interval: b.schedule.every}
 	b.schedule.mount = new(chains.Mount)
 	log := slog.New(slog.NewTextHandler(logging.Stderr(), nil))
 	if b.schedule.metrics != "" {
@@ -112,7 +112,7 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		log.Info("exporting metrics", "url", "http://"+port.Addr().String()+"/metrics")
 	}
 	schedule.Recall(ctx, target)
-	schedule.Repeat(ctx, b.schedule.every, func() (chains.Report, error) { return b.runChains(ctx, to) }, func(r chains.Report, err error) {
+	schedule.Repeat(ctx, func() (chains.Report, error) { return b.runChains(ctx, to) }, func(r chains.Report, err error) {
 		for _, text := range r.Warnings {
 			log.Warn(text)
 		}

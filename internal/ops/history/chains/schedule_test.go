@@ -14,12 +14,12 @@ import (
 
 func TestRepeat(t *testing.T) {
 	testutil.VirtualTime(t, func(t *testing.T) {
-		var s Schedule
+		s := Schedule{Interval: 5 * time.Minute}
 		var got []string
 		ctx, stop := context.WithCancel(t.Context())
 		start, outcomes := time.Now(), "+----+s+-"
 		minutes := func(t time.Time) int { return int(t.Sub(start) / time.Minute) }
-		s.Repeat(ctx, 5*time.Minute, func() (Report, error) {
+		s.Repeat(ctx, func() (Report, error) {
 			if len(got) == len(outcomes) {
 				stop()
 				return Report{}, ctx.Err()
