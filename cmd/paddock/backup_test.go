@@ -20,6 +20,7 @@ import (
 
 	"github.com/creack/pty"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/servertest/process"
@@ -48,6 +49,8 @@ func dataWithZnodes(t testing.TB, n int) string {
 	}
 	_, _, err = w.Finish(1, nil)
 	must(t, err)
+	note := fmt.Appendf(nil, `{"dataDir":%q,"dataLogDir":%[1]q}`, dir) // shows that there are no logs elsewhere
+	must(t, os.WriteFile(datadir.ServerNotePath(dir), note, 0o600))
 	return dir
 }
 

@@ -68,7 +68,7 @@ func TestScheduleInADirectory(t *testing.T) {
 	t.Parallel()
 	to := filepath.Join(t.TempDir(), "backups")
 	from := testSchedule(t, to)
-	wantPast(t, from, "backup "+to+" --json", 0, "*no logs*", "*also holds*", "  history=*", `{"backup":"incremental",*"chain":"`+to+`/0000*`)
+	wantPast(t, from, "backup "+to+" --json", 0, "*also holds*", "  series=*", `{"backup":"incremental",*"chain":"`+to+`/0000*`)
 }
 
 func TestS3Schedule(t *testing.T) { testSchedule(t, storetest.Real(t, nil)) }
@@ -87,6 +87,9 @@ func testSchedule(t *testing.T, to string) (from string) {
 	s.output.Await(t, "removed="+to+"/000001-")
 	if age := s.metric("last_success_age_seconds"); age < 0 || age > patience.Seconds() {
 		t.Errorf("the age is %v", age)
+	}
+	if interval := s.metric("interval_seconds"); interval != 1 {
+		t.Errorf("the interval is %v", interval)
 	}
 	s.stop()
 	wantPast(t, to, "get /config/db --at 0x3", 0, "two")
@@ -108,11 +111,10 @@ func testSchedule(t *testing.T, to string) (from string) {
 func TestVerifyChecksEveryChain(t *testing.T) {
 	t.Parallel()
 	to := t.TempDir()
-	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "*no logs*", "backup=full *")
+	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "backup=full *")
 	snapshots, _ := filepath.Glob(filepath.Join(to, "*", "snapshot.1"))
 	editFile(t, snapshots[0], halve)
-	wantPast(t, dataWithZnodes(t, 20), "backup --keep-for 1h "+to, 0, "*new chain with a full backup: *cut short*",
-		"*no logs*", "backup=full *")
+	wantPast(t, dataWithZnodes(t, 20), "backup --keep-for 1h "+to, 0, "*new chain with a full backup: *cut short*", "backup=full *")
 	wantPast(t, "nowhere", "backup --dry-run --keep-for 1h "+to, 0, "target=* keep_since=* chains_given_up=0")
 	wantPast(t, to, "backup verify", 1, "chain=*/000001-*", "chain=*/000002-*", "first=0x1 *", "status=ok *znodes=2*", "paddock: */000001-*cut short*")
 }
@@ -121,7 +123,7 @@ func TestVerifyChecksEveryChain(t *testing.T) {
 func TestVerifyMissesTheManifestOfAChain(t *testing.T) {
 	t.Parallel()
 	to := t.TempDir()
-	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "*no logs*", "backup=full *")
+	wantPast(t, dataWithZnodes(t, 10), "backup --keep-for 1h "+to, 0, "backup=full *")
 	manifests, _ := filepath.Glob(filepath.Join(to, "*", "backup.json"))
 	must(t, os.Remove(manifests[0]))
 	wantPast(t, to, "backup verify", 1, "chain=*", "*no logs*", "first=*", "status=*", "paddock: */backup.json is missing")
@@ -150,7 +152,7 @@ func TestS3IsASourceOfEveryCommand(t *testing.T) {
 	url := parent + "/zk"
 	s := startServer(t, paddock("server"))
 	wantPast(t, url, "get /", 2, "paddock: "+url+" has no finished backup*")
-	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *last=0x0 *chain="+url+"/000001-*")
+	wantPast(t, s.DataDir, "backup "+url, 0, "backup=full *last=0x0 *chain="+url+"/000001-*")
 	deleteConfig(t, s)
 	wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *chain="+url+"/000001-*")
 	wantPast(t, parent, "get /", 2, "paddock: "+parent+" has no finished backup*")
@@ -278,7 +280,7 @@ func TestS3LeastPolicyOfTheManual(t *testing.T) {
 	t.Setenv("AWS_S3_SSE", "AES256")
 	s := startServer(t, paddock("server"))
 	wantPast(t, s.DataDir, "backup "+elsewhere, 1, "paddock: listing * returned AccessDenied*")
-	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *")
+	wantPast(t, s.DataDir, "backup "+url, 0, "backup=full *")
 	deleteConfig(t, s)
 	for range 2 {
 		wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *")
@@ -302,7 +304,7 @@ func TestS3ThatForbidsOverwriting(t *testing.T) {
 		store.ServeHTTP(w, r)
 	})
 	s := startServer(t, paddock("server"))
-	wantPast(t, s.DataDir, "backup "+url, 0, "*no logs*", "backup=full *")
+	wantPast(t, s.DataDir, "backup "+url, 0, "backup=full *")
 	deleteConfig(t, s)
 	for range 2 {
 		wantPast(t, s.DataDir, "backup "+url, 0, "backup=incremental *last=0x6 *")

@@ -74,12 +74,12 @@ func TestHistoryOfATargetIsNamed(t *testing.T) {
 	wantPast(t, first.DataDir, "backup --keep-for 1h "+to, 0, "backup=full *")
 	s := startSchedule(t, second.DataDir, to, "--every", "1h", "--metrics", "127.0.0.1:0")
 	s.output.Await(t, "also holds the backups of another ensemble")
-	if n := s.metric("other_histories"); n != 1 {
+	if n := s.metric("other_series"); n != 1 {
 		t.Errorf("the metric is %v", n)
 	}
 	s.stop()
-	wantPast(t, to, "restore --to "+t.TempDir(), 1, "paddock: * holds 2 histories of different ensembles:",
-		"  history=000001-* begun=* last_run=* last=0x6 chains=1 bytes=*", "  history=000002-*", "name one, as in --from "+to+"@SERIES")
+	wantPast(t, to, "restore --to "+t.TempDir(), 1, "paddock: * holds 2 backup series of different ensembles:",
+		"  series=000001-* begun=* last_run=* last=0x6 chains=1 bytes=*", "  series=000002-*", "name one, as in --from "+to+"@SERIES")
 	wantPast(t, to+"@1", "restore --to "+t.TempDir(), 0, "restored=0x6 *")
 	wantPast(t, to+"@2", "backup verify", 0, "chain=*/000002-*", "first=*", "status=ok *")
 }

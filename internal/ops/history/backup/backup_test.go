@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/testnet"
+	"paddock/proto"
 )
 
 func TestApachesFiles(t *testing.T) {
@@ -25,7 +27,7 @@ func TestApachesFiles(t *testing.T) {
 		"snapshot-snappy", "trunc-after"} {
 		for _, newest := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " ", newest), func(t *testing.T) {
-				opt, dir := ofDir(recorded(t, name)), t.TempDir()
+				opt, dir := ofDir(notedAsComplete(t, recorded(t, name))), t.TempDir()
 				opt.Uncommitted, opt.Newest = true, newest
 				first := backUp(t, opt, dir)
 				wantState(t, dir, opt.DataDir, storage.Latest)
@@ -40,31 +42,26 @@ func TestApachesFiles(t *testing.T) {
 func TestSecondRun(t *testing.T) {
 	for _, c := range []struct {
 		name, without, added string
-		newest, gap          bool
+		want                 error
 	}{
 		{name: "all is kept", added: "log.21 log.31 log.44 log.53 log.5e snapshot.5c"},
 		{name: "purged before its end", without: "log.1 snapshot.0 snapshot.d", added: "log.21 log.31 log.44 log.53 log.5e snapshot.5c"},
-		{name: "purged past its end", without: "log.1 log.f log.21 snapshot.0 snapshot.d snapshot.1f snapshot.2f",
-			added: "log.43 log.44 log.53 log.5e snapshot.42", gap: true},
-		{name: "a log is missing", without: "log.31", added: "log.52 log.53 log.5e snapshot.51", gap: true},
-		{name: "newest", newest: true, added: "log.5d log.5e snapshot.5c", gap: true},
+		{name: "purged past its end", without: "log.1 log.f log.21 snapshot.0 snapshot.d snapshot.1f snapshot.2f", want: ErrGap},
+		{name: "a log is missing", without: "log.31", want: ErrGap},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			opt, dir := ofDir(recorded(t, "rolled-standalone", strings.Fields(c.without)...)), t.TempDir()
 			backUp(t, ofDir(early(t)), dir)
 			before := strings.Fields(names(t, dir))
-			opt.Newest = c.newest
-			r := backUp(t, opt, dir)
-			namesNewest := strings.Contains(fmt.Sprint(r.Warnings), "--newest")
-			if r.Full != c.gap || (len(r.Warnings) > 0) != c.gap || namesNewest != c.newest {
-				t.Errorf("%+v", r)
+			r, err := ToDir(t.Context(), opt, dir)
+			if !errors.Is(err, c.want) || r.Full || len(r.Warnings) > 0 {
+				t.Fatalf("%+v, %v", r, err)
 			}
-			wantState(t, dir, opt.DataDir, storage.Latest)
+			if err == nil {
+				wantState(t, dir, opt.DataDir, storage.Latest)
+				restoreDir(t, dir, past.AtZxid(0x35), t.TempDir())
+			}
 			restoreDir(t, dir, past.AtZxid(0x20), t.TempDir())
-			to := t.TempDir()
-			if _, err := RestoreDir(t.Context(), &past.Files{DataDir: dir}, past.AtZxid(0x35), to, to, RestoreOptions{}); errors.Is(err, past.ErrNotCovered) != c.gap {
-				t.Errorf("restoring 0x35: %v", err)
-			}
 			for _, name := range before {
 				must(t, os.Remove(filepath.Join(dir, name)))
 			}
@@ -72,6 +69,13 @@ func TestSecondRun(t *testing.T) {
 				t.Errorf("added %s, want %s", got, c.added)
 			}
 		})
+	}
+}
+
+func TestArchiveCrossesAGap(t *testing.T) {
+	r, err := ToStream(t.Context(), ofDir(recorded(t, "rolled-standalone", "log.31")), io.Discard, new(proto.Zxid(0x20)))
+	if err != nil || !r.Full || !strings.Contains(fmt.Sprint(r.Warnings), "no restore points between 0x20") {
+		t.Errorf("%+v, %v", r, err)
 	}
 }
 
@@ -110,7 +114,10 @@ func TestProposalsBeforeALeadersSnapshot(t *testing.T) {
 		must(t, os.Rename(filepath.Join(recorded(t, "trunc-after"), "snapshot.10000000f"), filepath.Join(opt.DataDir, "snapshot.200000000")))
 		must(t, os.WriteFile(filepath.Join(opt.DataDir, storage.CurrentEpoch), []byte("2"), private))
 		applied = "Mode: follower\nZxid: 0x200000000"
-		if r := backUp(t, opt, dir); !r.Full || r.Transactions != 0 || r.Last != 0x200000000 {
+		if _, err := ToDir(t.Context(), opt, dir); !errors.Is(err, ErrGap) {
+			t.Errorf("got %v, want a gap", err)
+		}
+		if r := backUp(t, opt, t.TempDir()); !r.Full || r.Transactions != 0 || r.Last != 0x200000000 {
 			t.Errorf("%+v", r)
 		}
 	})
@@ -155,7 +162,7 @@ func TestDamageIsNotCopied(t *testing.T) {
 	opt.Newest = true
 	backUp(t, opt, t.TempDir())
 
-	_, err = ToDir(t.Context(), ofDir(recorded(t, "fuzzy-end-state", "log.1")), t.TempDir())
+	_, err = ToDir(t.Context(), ofDir(notedAsComplete(t, recorded(t, "fuzzy-end-state", "log.1"))), t.TempDir())
 	wantError(t, err, "after the last committed transaction")
 }
 
@@ -226,6 +233,9 @@ func TestEveryStepMayBeTheLast(t *testing.T) {
 			_, err := ToDir(ctx, opt, "/backup")
 			cancel()
 			got := stateOf(t, disk, "/backup", storage.Latest)
+			if event == "purge" && errors.Is(err, ErrGap) && got == before { // the next run begins a chain
+				continue
+			}
 			if err != nil && (event == "purge" || event == "interrupt" && got != before) {
 				t.Fatalf("%s at step %d: %v, with %s", event, step, err, got)
 			}

@@ -5,26 +5,21 @@ package backup
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/data/lineage"
-	"paddock/internal/data/storage"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/control"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
-	"paddock/proto"
 )
 
-// A schedule begins a new chain only after ErrOtherHistory.
+// The error decides whether a run waits, begins a chain or begins a line.
 func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 	behind := func() string {
 		return recorded(t, "rolled-standalone", "log.f", "log.21", "log.31", "log.44", "log.53", "log.5e",
@@ -44,9 +39,9 @@ func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 		{"emptied", behind(), "0xe", lineage.Lineage{}, ErrOtherHistory},
 		{"lags", behind(), "0xe", ours, ErrLags},
 		{"another ensemble after a gap", purged(), "0x52", theirs, ErrOtherHistory},
-		{"the same ensemble after a gap", purged(), "0x52", ours, nil},
-		{"restored", purged(), "0x52", restored, nil},
-		{"no lineage", purged(), "0x52", lineage.Lineage{}, nil},
+		{"the same ensemble after a gap", purged(), "0x52", ours, ErrGap},
+		{"restored", purged(), "0x52", restored, ErrGap},
+		{"no lineage", purged(), "0x52", lineage.Lineage{}, ErrGap},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
@@ -60,56 +55,6 @@ func TestServerThatDoesNotContinueTheBackup(t *testing.T) {
 					t.Errorf("got %v, want %v", err, c.want)
 				}
 			})
-		})
-	}
-}
-
-// Single servers and Apache's have no lineage.
-func TestGapNeedsAZnodeInCommon(t *testing.T) {
-	for _, c := range []struct {
-		name          string
-		backedUp      string // a znode of the server that is backed up
-		other, remove bool   // the second run reads another server; the znode is removed before it
-		want          error
-	}{
-		{name: "the same server", backedUp: "/a"},
-		{name: "another server with the same znode at the same zxid", backedUp: "/a", other: true, want: ErrOtherHistory},
-		{name: "all is gone", backedUp: "/a", remove: true, want: ErrOtherHistory},
-		{name: "the backup is empty", other: true},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			first, dir := t.TempDir(), t.TempDir()
-			write := func(dir string, z proto.Zxid, path string, czxid proto.Zxid, ctime int64) {
-				store, err := storage.Open(storage.Options{FS: vfs.OS, DataDir: dir, AutocreateDir: true})
-				must(t, err)
-				defer store.Close()
-				s, err := store.CreateSnapshot(z)
-				must(t, err)
-				s.Sessions(0, maps.All(map[int64]int32{}))
-				s.ACLs(0, maps.All(map[int64][]proto.ACL{}))
-				must(t, s.Node(nil, nil, -1, &proto.StatPersisted{}))
-				if path != "" {
-					must(t, s.Node([]byte(path), nil, -1, &proto.StatPersisted{Czxid: czxid, Mzxid: czxid, Pzxid: czxid, Ctime: ctime}))
-				}
-				_, _, err = s.Finish(z, nil)
-				must(t, err)
-			}
-			write(first, 5, c.backedUp, 2, 1000)
-			backUp(t, ofDir(first), dir)
-			second := t.TempDir()
-			switch {
-			case c.other:
-				write(second, 9, "/a", 2, 1001)
-			case c.remove:
-				write(second, 9, "/b", 7, 2000)
-			default:
-				write(second, 9, "/a", 2, 1000)
-			}
-			_, err := ToDir(t.Context(), ofDir(second), dir)
-			if _, missing := os.Stat(filepath.Join(dir, "snapshot.9")); !errors.Is(err, c.want) || (missing == nil) != (err == nil) {
-				t.Errorf("got %v, want %v; the new snapshot: %v", err, c.want, missing)
-			}
 		})
 	}
 }

@@ -54,7 +54,7 @@ func startAdmin(t *testing.T, s *servertest.Server) (addr string) {
 	return fmt.Sprint("127.0.0.1:", cfg.Admin.Port)
 }
 
-func TestBackupContinuesAfterARestore(t *testing.T) {
+func TestRestoreEndsAChain(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s, dir := servertest.Start(t, settings()), t.TempDir()
 		kept, undone := create(t, s, "/kept"), create(t, s, "/undone")
@@ -63,12 +63,14 @@ func TestBackupContinuesAfterARestore(t *testing.T) {
 		restoreDir(t, dir, past.AtZxid(kept), s.DataDir)
 		must(t, s.Start())
 		later := create(t, s, "/later")
-		if r := backUp(t, ofServer(t, s), dir); later <= undone || !r.Full {
-			t.Errorf("%s follows %s; %+v", later, undone, r)
+		if _, err := ToDir(t.Context(), ofServer(t, s), dir); later <= undone || !errors.Is(err, ErrGap) {
+			t.Errorf("%s follows %s; %v", later, undone, err)
 		}
+		chains := map[proto.Zxid]string{undone: dir, later: t.TempDir()}
+		backUp(t, ofServer(t, s), chains[later])
 		for z, want := range map[proto.Zxid]string{undone: "kept undone", later: "kept later"} {
 			empty(t, s)
-			restoreDir(t, dir, past.AtZxid(z), s.DataDir)
+			restoreDir(t, chains[z], past.AtZxid(z), s.DataDir)
 			must(t, s.Start())
 			wantChildren(t, want, s)
 		}

@@ -115,7 +115,7 @@ func TestBucketExpiresObjects(t *testing.T) {
 						r.Fatalf("without %s, the histories are %v: %v", name, all, err)
 					}
 					r.wantRestored("now", "0x30")
-					r.wantRestored("0x10", "0x10")
+					r.wantRestored("0x20", "0x20")
 				}
 				r.wantNoComplaint(r.runAfter(time.Hour, "3 4"))
 			})

@@ -17,6 +17,7 @@ import (
 	"paddock/internal/ops/history/backup"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/store"
+	"paddock/internal/ops/probe/words"
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testutil"
@@ -271,6 +272,7 @@ func TestRestoredServerContinuesTheHistory(t *testing.T) {
 		wantText(r.T, r.backUp(restored, 0, "1 2 3 4", 0).Warnings, "no transaction log follows")
 		r.wantZnodes("", "now", "/later /shop")
 		r.wantZnodes("", "0x5", "/shop /wrong")
+		r.opt.Unattended = true
 		r.backUp(restored, 7*day+time.Minute, "4 5", 0)
 	})
 }
@@ -350,6 +352,7 @@ func TestFirstRunsAtOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(r *rig) {
 				r.serve(state)
+				r.opt.Srvr = func() (words.Srvr, error) { return words.Srvr{Mode: "standalone"}, nil }
 				r.memory.before = func(call, _ string) error {
 					if call == "put" {
 						r.memory.before = nil

@@ -52,6 +52,23 @@ func TestOnlyWhollyOldChainsGo(t *testing.T) {
 	})
 }
 
+func TestMinutesDeleteNoOldChains(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.runAfter(0, "1")
+		r.runAfter(day, "1 2")
+		r.runAfter(2*day, "1 2 3")
+		testutil.SkipTime(r.T, 2*time.Hour)
+		r.opt.KeepFor = 6 * time.Minute
+		_, err := Expired(r.Context(), r.store, time.Now().Add(-r.opt.KeepFor), nil)
+		wantText(r.T, err, "--keep-for 1h")
+		_, err = r.try()
+		wantText(r.T, err, "--keep-for 1h")
+		r.wantChains("1 3 4")
+		r.opt.KeepFor = time.Hour
+		r.runAfter(0, "3 4")
+	})
+}
+
 func TestLastDataOutlastsFailuresAndAnEmptyServer(t *testing.T) {
 	inBoth(t, func(r *rig) {
 		r.runAfter(0, "1")
@@ -144,14 +161,6 @@ func TestGapAdmitsNoOtherServer(t *testing.T) {
 		r.opt.Unattended = true
 		r.runAfter(0, "1 2")
 	})
-}
-
-func TestSingleBackupIsLeftAlone(t *testing.T) {
-	r := newRig(t, store.Dir(t.TempDir()), nil)
-	_, err := backup.ToDir(t.Context(), r.opt.Options, r.store.Path(""))
-	must(t, err)
-	_, err = r.try()
-	wantText(t, err, "is a single backup, made without --every or --keep-for")
 }
 
 func TestForeignFilesStay(t *testing.T) {

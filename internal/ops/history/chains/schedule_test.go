@@ -54,3 +54,24 @@ func TestRestartRecallsTheLastSuccess(t *testing.T) {
 		wantText(r.T, age(), "1h1m0s")
 	})
 }
+
+func TestRestartRecallsNoFutureSuccess(t *testing.T) {
+	inBoth(t, func(r *rig) {
+		r.runAfter(0, "1")
+		c := r.chains()[0]
+		must(r.T, c.load(r.Context()))
+		future := *c.Manifest
+		future.Time, future.Alive = time.Now().Add(day), time.Now().Add(day)
+		must(r.T, c.putManifest(r.Context(), &future))
+		var s Schedule
+		if s.Recall(r.Context(), r.store); !s.Status().LastSuccess.IsZero() {
+			r.Errorf("the last success is %s", s.Status().LastSuccess)
+		}
+
+		r.runAfter(0, "1")
+		c = r.chains()[0]
+		if must(r.T, c.load(r.Context())); !c.Alive.Equal(time.Now()) {
+			r.Errorf("the next run keeps %s", c.Alive)
+		}
+	})
+}
