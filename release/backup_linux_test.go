@@ -90,8 +90,8 @@ func TestImageRestoresFromS3ToALocalTime(t *testing.T) {
 	contains(t, p.run(t, "exec zk zkCli.sh get /config"), "later-value")
 	setAndAwaitBackup("last-value")
 	p.run(t, "exec zk paddock backup verify s3://backups/zk")
-	series := p.run(t, "exec zk paddock backup histories s3://backups/zk")
-	if strings.Count(series, "history=") != 1 {
+	series := p.run(t, "exec zk paddock backup series s3://backups/zk")
+	if strings.Count(series, "series=") != 1 {
 		t.Errorf("want one series of backups, got:\n%s", series)
 	}
 }
@@ -106,7 +106,7 @@ func TestComposeBackupExample(t *testing.T) {
 	p := newProject(t, t.TempDir()+"/compose.yaml")
 	write(t, string(p), example[1])
 	p.run(t, "up --detach")
-	p.await(t, "exec backup paddock backup histories /backup", "last_run=2")
+	p.await(t, "exec backup paddock backup series /backup", "last_run=2")
 }
 
 // startHTTPSStore serves the store of .ci/s3 on port 443 in the engine's network, and returns its CA file.
