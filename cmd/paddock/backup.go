@@ -51,12 +51,16 @@ a tar archive to standard output and the report to standard error.
 
 ` + localHelp + `
 
-In S3, or with --every or --keep-for, backups are stored as chains: a full backup plus incrementals.
-Credentials, region and endpoint come from the usual AWS files and variables, such as AWS_ENDPOINT_URL.
+Backups are stored as chains: a full backup plus incrementals. A gap in the logs starts a new chain.
+In S3, or with --every or --keep-for, a new chain also starts at least daily.
+S3 credentials, region and endpoint come from the usual AWS files and variables, such as AWS_ENDPOINT_URL.
 AWS_S3_SSE=AES256 or aws:kms enables server-side encryption; AWS_S3_SSE_KMS_KEY_ID selects the key.
 
 The backup fails if the files end before the last transaction that the server reports. An ensemble
-member must be reachable. The command also verifies all of DIR and runs a test restore in memory.
+member must be reachable. Each run checks the last chain against its checksums. A full backup also
+runs a test restore, which proves that the tree can be built, and needs the server's memory.
+An incremental run only proves that the server's files produce the digests recorded in them. That needs
+little memory, unless the files have no digests. To test a restore of every chain, use backup verify.
 The exit status is 1 if the backup fails, and 2 for a usage error.`,
 		Example: `  paddock backup --from /etc/zookeeper/zoo.cfg /var/backups/zookeeper
   paddock backup --from /etc/zookeeper/zoo.cfg s3://backups/zk --every 1h --keep-for 7d
@@ -72,8 +76,8 @@ The exit status is 1 if the backup fails, and 2 for a usage error.`,
 	f := cmd.Flags()
 	f.StringVar(&b.source.Server, "server", "", "the client address of the server being backed up, as `HOST:PORT` (default: from zoo.cfg or the data directory)")
 	f.BoolVar(&b.Uncommitted, "uncommitted", false, "copy a stopped member's whole log, including any uncommitted tail")
-	f.BoolVar(&b.Newest, "newest", false, "skip history before the server's latest snapshot")
-	f.BoolVar(&b.NoTrial, "no-trial", false, "skip the test restore, which loads the tree into memory")
+	f.BoolVar(&b.Newest, "newest", false, "start a new chain or an archive at the server's latest snapshot")
+	f.BoolVar(&b.NoTrial, "no-trial", false, "skip the test restore and the digest check")
 	f.BoolVar(&b.Fast, "fast", false, "do not throttle the backup")
 	f.BoolVar(&b.json, "json", false, "print the report as JSON")
 	f.Func("after", "make the archive on standard output incremental, after this `ZXID`", func(s string) error {
@@ -91,8 +95,9 @@ func verifyBackupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify SOURCE|-",
 		Short: "check that a backup can be restored",
-		Long: `Check a backup against its manifest, and rebuild the tree in memory from each snapshot and the
-logs after it. Print the time ranges that can be restored. Nothing is written.
+		Long: `Check each chain against its manifest, and rebuild the tree in memory from each snapshot and the
+logs after it. Unlike an incremental backup, this proves that the stored files can be restored, and it
+needs as much memory as the server. Print the time ranges that can be restored. Nothing is written.
 
 The exit status is 1 if a part is missing or corrupt or the check fails, and 2 for a usage error.`,
 		Example: `  paddock backup verify /var/backups/zookeeper

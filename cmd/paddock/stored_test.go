@@ -14,6 +14,7 @@ import (
 	"path"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"paddock/internal/data/lineage"
@@ -74,6 +75,14 @@ func TestStoredWriteOnceChain(t *testing.T) {
 	if got := run("export", "/app", "--from", restored); got != string(want) {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
+
+	// A server that has the files of the chain continues it.
+	files := filepath.Join(t.TempDir(), "files")
+	run("backup", "--from", target, files)
+	if got := run("backup", "--from", files, target); !strings.HasPrefix(got, "backup=incremental") {
+		t.Errorf("the next run prints %s", got)
+	}
+	run("backup", "verify", target)
 }
 
 // A server rewrites its lineage file, which would drop a field that it does not read.

@@ -117,6 +117,27 @@ write_members() {
 	store members {1,2,3}/{conf,data,datalog,record}
 }
 
+# A restore makes a plain backup the chain 000000 beside a folder. The last run finds the server stopped.
+write_top_chain() {
+	mkdir "$work/top"
+	cd "$work/top"
+	serve one --port "${Z#*:}" --data-dir data
+	wait_for serves
+	fill
+	paddock backup --from data backup
+	stop one
+	rm -r data
+	paddock restore --from backup --to data
+	serve one --port "${Z#*:}" --data-dir data
+	wait_for serves
+	cli set /app two
+	paddock backup --from data backup
+	stop one
+	sleep 1
+	paddock backup --from data backup
+	store top backup data
+}
+
 # A repair leaves .paddock.repaired, and here a gap between two logs.
 write_repaired() {
 	mkdir "$work/repaired"
