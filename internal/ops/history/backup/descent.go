@@ -22,6 +22,8 @@ import (
 // they continue it. It reads at most one log and one snapshot, and does not ask the server.
 func Passes(ctx context.Context, opt Options, m *manifest.Manifest) (bool, error) {
 	r, have := newRun(ctx, opt), endOf(m)
+	r.Progress.Start("checking the last transaction", 0, "bytes")
+	defer r.Progress.Clear()
 	src, err := storage.OpenSource(r.FS, r.DataDir, r.LogDir)
 	if err != nil {
 		return false, err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"paddock/internal/data/storage"
@@ -32,7 +33,8 @@ func Adopt(ctx context.Context, opt Options, dir string) error {
 			}
 		}
 	}
-	return writeDir(opt.FS, dir, nil, m)
+	fsys := vfs.WithoutDirSync(opt.FS, func(string, error) {})
+	return vfs.ReplaceFile(fsys, filepath.Join(dir, manifest.Name), m.Encode(), private)
 }
 
 // readBackup reads every file of the backup in dir, and returns a manifest of them, or nil if there are none.
