@@ -112,7 +112,8 @@ func (b *backupFlags) toChains(ctx context.Context, to string) error {
 		log.Info("exporting metrics", "url", "http://"+port.Addr().String()+"/metrics")
 	}
 	schedule.Recall(ctx, target)
-	schedule.Repeat(ctx, func() (chains.Report, error) { return b.runChains(ctx, to) }, func(r chains.Report, err error) {
+	run := func() (chains.Report, error) { return b.runChains(ctx, to) }
+	schedule.Repeat(ctx, run, func(r chains.Report, err error) {
 		for _, text := range r.Warnings {
 			log.Warn(text)
 		}

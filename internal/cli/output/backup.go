@@ -59,7 +59,8 @@ func Removed(w io.Writer, json bool, paths []string, dryRun bool) error {
 func Series(w io.Writer, json bool, all []chains.Summary) error {
 	r := NewRecords(w, json)
 	for _, h := range all {
-		err := r.print("series", h.Name, "begun", h.Begun, "last_run", h.LastRun, "last", h.Last, "chains", h.Chains, "bytes", h.Bytes)
+		err := r.print("series", h.Name, "begun", h.Begun, "last_run", h.LastRun, "last", h.Last,
+			"chains", h.Chains, "bytes", h.Bytes)
 		if err != nil {
 			return err
 		}

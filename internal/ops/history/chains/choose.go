@@ -89,9 +89,10 @@ func (s *Source) connect(ctx context.Context) error {
 	if place, part := cutPart(s.Name); part != "" {
 		objects, folders, _ := opened.List(ctx, "") // the key may have no right there
 		if len(objects)+len(folders) == 0 {
-			history, isHistory := strings.CutPrefix(part, "@")
-			if s.onlyTop = !isHistory; isHistory {
+			if history, ok := strings.CutPrefix(part, "@"); ok {
 				s.history = history
+			} else {
+				s.onlyTop = true
 			}
 			opened, err = store.Open(ctx, place)
 		}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/store"
 	"paddock/internal/sys/vfs"
 )
@@ -34,5 +35,12 @@ func TestLostMount(t *testing.T) {
 		wantText(r.T, err, "mount the volume again")
 		must(r.T, os.Rename(dir+".away", dir)) // fails if the run has created dir
 		r.runAfter(0, "1")
+
+		r.opt.FS = breakingFS{vfs.OS, manifest.Name, func() {
+			must(r.T, os.Rename(dir, dir+".away"))
+			device = "below the volume"
+		}, errVanished}
+		_, err = r.try()
+		wantText(r.T, err, "mount the volume again")
 	})
 }

@@ -151,10 +151,11 @@ func (d descent) since(h *history) time.Time {
 	return d.Written
 }
 
-// likeliest returns the history that the server continues, or nil if each has had a run since the server
+// likeliest returns the history that the server continues, or nil if each has been alive since the server
 // has its data. An original and its copy share their znodes, but the zxids of the copy are higher.
 func (d descent) likeliest(candidates []*history) *history {
-	ended := slices.DeleteFunc(slices.Clone(candidates), func(h *history) bool { return h.lastAlive().After(d.since(h)) })
+	livesOn := func(h *history) bool { return h.lastAlive().After(d.since(h)) }
+	ended := slices.DeleteFunc(slices.Clone(candidates), livesOn)
 	if len(ended) == 0 {
 		return nil
 	}

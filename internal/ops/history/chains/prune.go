@@ -70,7 +70,8 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 // spareOld returns the expired chains that a run may remove, and an error if there are others. A period of minutes
 // beside chains that are days old was probably meant as months.
 func spareOld(expired []*chain, keepFor time.Duration) ([]*chain, error) {
-	rest := slices.DeleteFunc(slices.Clone(expired), func(c *chain) bool { return time.Since(c.ended()) > 24*time.Hour })
+	isOld := func(c *chain) bool { return time.Since(c.ended()) > 24*time.Hour }
+	rest := slices.DeleteFunc(slices.Clone(expired), isOld)
 	if keepFor >= time.Hour || len(rest) == len(expired) {
 		return expired, nil
 	}

@@ -123,6 +123,9 @@ func (r *run) add(ctx context.Context, waited bool) error {
 	if err != nil {
 		return err
 	}
+	if err := r.Mount.check(ctx, r.store); err != nil { // the volume may have gone during the last attempt
+		return err
+	}
 	if t, err = r.adoptTop(ctx, t); err != nil {
 		return err
 	}
@@ -317,7 +320,9 @@ func (r *run) extend(ctx context.Context, c *chain) (err error) {
 		r.store.Delete(ctx, c.key(marker))
 	}
 	r.own = c.name
-	*r.Mount = Mount{c.name, r.device}
+	if r.dir {
+		*r.Mount = Mount{c.name, r.device}
+	}
 	r.Added, r.Warnings = append(r.Added, added), append(r.Warnings, added.Warnings...)
 	return nil
 }

@@ -58,7 +58,8 @@ func describe(histories []*history) string {
 	var text strings.Builder
 	for _, h := range histories {
 		s := h.summary()
-		fmt.Fprintf(&text, "\n  series=%s begun=%s last_run=%s last=%s chains=%d bytes=%d", s.Name, s.Begun, s.LastRun, s.Last, s.Chains, s.Bytes)
+		fmt.Fprintf(&text, "\n  series=%s begun=%s last_run=%s last=%s chains=%d bytes=%d",
+			s.Name, s.Begun, s.LastRun, s.Last, s.Chains, s.Bytes)
 		if h.last().archived() {
 			text.WriteString(" (archived and unreadable, so it may belong to the same ensemble)")
 		}

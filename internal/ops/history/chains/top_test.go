@@ -134,17 +134,18 @@ func TestCopyDoesNotTakeOverAPlainBackup(t *testing.T) {
 	})
 }
 
-// killedFS ends the process, as far as a run can tell, before a file gets its name.
-type killedFS struct {
+// breakingFS calls kill and fails, instead of giving a file its name.
+type breakingFS struct {
 	vfs.FS
 	name string
 	kill func()
+	err  error
 }
 
-func (f killedFS) Rename(from, to string) error {
+func (f breakingFS) Rename(from, to string) error {
 	if filepath.Base(to) == f.name {
 		f.kill()
-		return errors.New("killed")
+		return f.err
 	}
 	return f.FS.Rename(from, to)
 }
@@ -152,7 +153,7 @@ func (f killedFS) Rename(from, to string) error {
 func TestKilledFirstRunIsNoBackup(t *testing.T) {
 	plain(t, func(r *rig, dir string) {
 		left := r.TempDir()
-		r.opt.FS = killedFS{vfs.OS, "log.1", func() { must(r.T, os.CopyFS(left, os.DirFS(dir))) }}
+		r.opt.FS = breakingFS{vfs.OS, "log.1", func() { must(r.T, os.CopyFS(left, os.DirFS(dir))) }, errors.New("killed")}
 		_, err := r.try()
 		wantText(r.T, err, "killed")
 		r.wantAtTop("paddock.lock")
