@@ -72,7 +72,7 @@ func (r *run) plan(have end) (*plan, error) {
 		p.marks[manifest.LineageMark] = s.lineage.ID
 	}
 	if len(p.files) > 0 {
-		err = r.try(r.DataDir, r.LogDir, p.unused(s.snapshots), last)
+		err = r.tryPlan(p, s.snapshots)
 	}
 	return p, cmp.Or(r.ctx.Err(), err)
 }

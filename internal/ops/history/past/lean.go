@@ -41,6 +41,13 @@ func (f *Files) Znode(ctx context.Context, m Moment, path string) (*Znode, Point
 	return s.Znode(path), p, nil
 }
 
+// CheckDigest fails wherever Tree would find that the files contradict their digest at m. It loads a tree only if
+// they have no digest there, or to confirm a mismatch.
+func (f *Files) CheckDigest(ctx context.Context, m Moment) error {
+	_, _, err := f.Znode(ctx, m, "/")
+	return err
+}
+
 // An election identifies an epoch change. It ends at the new epoch's first transaction with a digest.
 type election struct {
 	from   proto.Zxid
