@@ -118,7 +118,7 @@ func ToDir(ctx context.Context, opt Options, dir string) (Result, error) {
 		return Result{}, err
 	}
 	defer p.close()
-	return p.Result, writeDir(opt.FS, dir, p.files, p.manifest(old))
+	return p.Result, r.writeDir(dir, p.files, p.manifest(old))
 }
 
 // ToStore continues a backup that is elsewhere, and has the manifest old; nil begins a new one. The caller has made

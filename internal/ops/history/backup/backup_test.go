@@ -255,7 +255,12 @@ type tightDisk struct {
 	free, open, mostOpen int64
 }
 
-func (d *tightDisk) Free(string) (int64, error) { return d.free, nil }
+func (d *tightDisk) Free(dir string) (int64, error) {
+	if dir != "/data" {
+		return d.FS.Free(dir)
+	}
+	return d.free, nil
+}
 
 func (d *tightDisk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
 	f, err := d.FS.OpenFile(name, flag, perm)

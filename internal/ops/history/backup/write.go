@@ -23,9 +23,12 @@ const (
 
 // writeDir gives the files their names only when all are durable. A crash then leaves the first few,
 // which the next run adopts.
-func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) error {
-	fsys = vfs.WithoutDirSync(fsys, func(string, error) {})
+func (r *run) writeDir(dir string, files []*file, m *manifest.Manifest) error {
+	fsys := vfs.WithoutDirSync(r.FS, func(string, error) {})
 	removeStaged(fsys, dir)
+	if err := r.checkRoom(dir, files); err != nil {
+		return err
+	}
 	defer removeStaged(fsys, dir)
 	for _, f := range files {
 		h, err := fsys.OpenFile(filepath.Join(dir, stagePrefix+f.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, private)
@@ -40,7 +43,6 @@ func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) erro
 		if err := cmp.Or(err, closeErr); err != nil {
 			return err
 		}
-		setTime(h.Name(), f.Time)
 	}
 	for _, f := range files {
 		if err := fsys.Rename(filepath.Join(dir, stagePrefix+f.Name), filepath.Join(dir, f.Name)); err != nil {
@@ -52,9 +54,6 @@ func writeDir(fsys vfs.FS, dir string, files []*file, m *manifest.Manifest) erro
 	}
 	return vfs.ReplaceFile(fsys, filepath.Join(dir, manifest.Name), m.Encode(), private)
 }
-
-// setTime ignores a failure. A file that seems younger only makes a restore refuse more times.
-func setTime(path string, t time.Time) { userdir.SetTime(path, t) }
 
 func removeStaged(fsys vfs.FS, dir string) {
 	infos, _ := fsys.ReadDir(dir) // the next run tries again
