@@ -9,10 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"paddock/internal/ops/history/manifest"
-	"paddock/internal/sys/userdir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -78,17 +76,17 @@ func (s synced) Write(b []byte) (int, error) {
 // writeArchive writes the manifest first, so that an archive that breaks off says what it has lost.
 func writeArchive(out io.Writer, files []*file, m *manifest.Manifest) error {
 	w, text := tar.NewWriter(out), m.Encode()
-	begin := func(name string, size int64, t time.Time) error {
-		return w.WriteHeader(&tar.Header{Name: name, Size: size, Mode: private, ModTime: t, Format: tar.FormatPAX})
+	begin := func(name string, size int64) error {
+		return w.WriteHeader(&tar.Header{Name: name, Size: size, Mode: private, ModTime: m.Time, Format: tar.FormatPAX})
 	}
-	if err := begin(m.ArchiveName(), int64(len(text)), m.Time); err != nil {
+	if err := begin(m.ArchiveName(), int64(len(text))); err != nil {
 		return err
 	}
 	if _, err := w.Write(text); err != nil {
 		return err
 	}
 	for _, f := range files {
-		if err := begin(f.Name, f.Size, f.Time); err != nil {
+		if err := begin(f.Name, f.Size); err != nil {
 			return err
 		}
 		if err := f.copyTo(w); err != nil {
