@@ -72,6 +72,18 @@ func (s *State) ExpireSessions() {
 	}
 }
 
+// SetMembers replaces the text of /zookeeper/config. Clients such as Curator connect to the servers that it lists,
+// so a restored tree must not list those of its source. The tree's digest does not count that znode.
+func (s *State) SetMembers(text string) {
+	w := s.Tree.Write(nil)
+	defer w.Close()
+	if v := w.View(); string(v.Data(v.Find(proto.ConfigPath))) == text {
+		return
+	}
+	set := proto.SetDataTxn{Path: proto.ConfigPath, Data: []byte(text), Version: -1}
+	w.ApplyOp(&proto.Txn{}, proto.SubTxn{Type: proto.OpSetData, Body: &set})
+}
+
 // leadsTo reports whether t, which has a digest, was made for this state. It changes the tree.
 func (s *State) leadsTo(t *proto.Txn) bool {
 	w := s.Tree.Write(nil)
