@@ -282,7 +282,7 @@ restore:
   # Backup to restore: s3://BUCKET/PREFIX, or a path in the voters' pods. With backup.enabled, backup.existingClaim is
   # mounted at /backup, and each release's backups are in /backup/NAME.
   from: ""
-  # Zxid or time to restore to, in quotes. Defaults to the end of the backup.
+  # Zxid or time to restore to, in quotes. Defaults to the end of the backup. A later time fails.
   at: ""
   # Name of a Secret with environment variables for reading the backup from S3. If set, the server containers use it instead
   # of backup.existingSecret.

@@ -193,7 +193,7 @@ func (l *listing) check(m Moment, at Point, next *step) error {
 		covered = true
 		l.Warnf("%s is between %s and a restore, whose time is estimated from its snapshot file: "+
 			"using the state before the restore", m, at)
-	case m.kind == byTime && next == nil:
+	case m.kind == byTime && next == nil && !l.ranAfter(m.time):
 		l.Warnf("the files end before %s, at %s", m, at)
 	}
 	if !covered {

@@ -21,7 +21,7 @@ import (
 
 // At returns the subtree at root as it was at m.
 func At(ctx context.Context, files *past.Files, root string, m past.Moment) (*Target, error) {
-	if err := files.CheckBegun(ctx, m); err != nil {
+	if err := files.CheckRestorable(ctx, m); err != nil {
 		return nil, err
 	}
 	r := newReplay(files, root)
