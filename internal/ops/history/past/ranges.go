@@ -122,6 +122,7 @@ func (l *listing) withRanges(err error) error {
 
 // Verify proves that the files can be restored. It reads all of them, and replays each snapshot
 // and the logs up to the next one, with one tree at a time. It returns the ranges that are intact even with an error.
+// end describes the tree that a restore gives by default, which has no sessions and no ephemeral znodes.
 func (f *Files) Verify(ctx context.Context) (ranges []Range, end Summary, err error) {
 	warn := f.Warn
 	defer func() { f.Warn = warn }()
@@ -154,6 +155,7 @@ func (f *Files) Verify(ctx context.Context) (ranges []Range, end Summary, err er
 		s, failure := l.tree(p, p.Zxid == last.Zxid)
 		switch {
 		case failure == nil:
+			s.ExpireSessions()
 			end = s.Summary()
 			s.Close()
 		case ctx.Err() != nil, errors.Is(failure, memlimit.ErrLow):
