@@ -39,6 +39,9 @@ func Decide(cfg *config.Config, facts datadir.Facts, log *slog.Logger) (datadir.
 // load fills the tree from the data directory, and decides whether the server may go on with what was there.
 func (s *Server) load(disk vfs.FS) (start datadir.Decision, err error) {
 	facts := datadir.Inspect(disk, s.cfg.DataDir, s.cfg.DataLogDir)
+	if err := s.store.CheckOldLogs(); err != nil {
+		return start, err
+	}
 	load := treefile.RecoverAlone
 	if s.cfg.Distributed() {
 		load = treefile.Recover

@@ -11,14 +11,25 @@ import (
 
 	"paddock/internal/data/lineage"
 	"paddock/internal/sys/vfs"
+	"paddock/proto"
 )
+
+// RestoredZxid returns the zxid of the snapshot that a restore has written into dir, a Version2. ok is false if
+// the data has another origin.
+func RestoredZxid(fsys vfs.FS, dir string) (z proto.Zxid, ok bool) {
+	l, _ := readLineageFile(fsys, dir) // a start reports a damaged file
+	if l == nil || l.Origin.Kind != lineage.Restored {
+		return 0, false
+	}
+	return l.Origin.Zxid, true
+}
 
 // IsUnusedRestore reports whether dataDir has the result of a restore, on which no server has run. It misses no logs.
 func IsUnusedRestore(dataDir string) bool {
 	dir := Files(dataDir)
-	l, _ := readLineageFile(vfs.OS, dir) // a start reports a damaged file
+	began, isRestored := RestoredZxid(vfs.OS, dir)
 	restored, err := os.Stat(filepath.Join(dir, LineageFile))
-	if l == nil || l.Origin.Kind != lineage.Restored || err != nil {
+	if !isRestored || err != nil {
 		return false
 	}
 	for _, trace := range []string{ServerNotePath(dataDir), filepath.Join(dir, CurrentEpoch)} {
@@ -30,7 +41,7 @@ func IsUnusedRestore(dataDir string) bool {
 	writtenSince := func(name string) bool {
 		z, _, _ := ZxidOf(name, SnapshotPrefix)
 		snapshot, err := os.Stat(filepath.Join(dir, name))
-		return err != nil || z != l.Origin.Zxid || snapshot.ModTime().After(restored.ModTime())
+		return err != nil || z != began || snapshot.ModTime().After(restored.ModTime())
 	}
 	return !slices.ContainsFunc(InspectPlace(vfs.OS, dataDir).Snapshots, writtenSince)
 }

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package backup
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"paddock/internal/data/datadir"
+	"paddock/internal/ops/history/past"
+	"paddock/internal/test/servertest"
+	"paddock/internal/test/testnet"
+)
+
+// dateLogs gives the logs in dir a date before any restore of a test.
+func dateLogs(t *testing.T, dir string) {
+	logs, err := filepath.Glob(filepath.Join(dir, versionDir, "log.*"))
+	must(t, err)
+	for _, log := range logs {
+		must(t, os.Chtimes(log, time.Time{}, time.Unix(1, 0)))
+	}
+}
+
+func TestServerRefusesLogsFromBeforeARestore(t *testing.T) {
+	for name, c := range map[string]struct {
+		afterBackup func(*testing.T, *servertest.Server)
+		refused     bool
+	}{
+		"the logs end before the snapshot": {afterBackup: func(*testing.T, *servertest.Server) {}},
+		"a log passes the snapshot": {refused: true, afterBackup: func(t *testing.T, s *servertest.Server) {
+			create(t, s, "/later")
+		}},
+		"a log begins after the snapshot": {refused: true, afterBackup: func(t *testing.T, s *servertest.Server) {
+			connect(t, s).Detach() // this session has the zxid that the restored snapshot will get
+			must(t, s.Stop())
+			must(t, s.Start())
+			create(t, s, "/later")
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				opt, logDir, dir := settings(), t.TempDir(), t.TempDir()
+				opt.Settings["dataLogDir"] = logDir
+				s := servertest.Start(t, opt)
+				create(t, s, "/first")
+				source := ofServer(t, s)
+				source.LogDir = logDir
+				backUp(t, source, dir)
+				c.afterBackup(t, s)
+				empty(t, s)
+				dateLogs(t, logDir)
+				restoreDir(t, dir, past.Moment{}, s.DataDir)
+				if c.refused {
+					for range 2 { // the first attempt must not pass for a start
+						wantError(t, s.Start(), "is from before the restore")
+					}
+					must(t, os.Rename(datadir.Files(logDir), filepath.Join(logDir, "old")))
+					must(t, os.Mkdir(datadir.Files(logDir), 0o755))
+				}
+				must(t, s.Start())
+				create(t, s, "/new")
+
+				// The logs of the new data are accepted even if a copy has changed their dates.
+				must(t, s.Stop())
+				dateLogs(t, logDir)
+				must(t, s.Start())
+				wantChildren(t, "first new", s)
+			})
+		})
+	}
+}
