@@ -195,8 +195,8 @@ func TestDashboardAndAlerts(t *testing.T) {
 	}
 	await(`sum(zookeeper_Leader{job="paddock"}) == 3`)
 
-	// Each side of a rule's comparison has series, but for those of TLS and quotas, which are off.
-	withoutSeries := regexp.MustCompile(`^Paddock(Certificate|Unavailable|QuotaRefusesWrites)`)
+	// Each side of a rule's comparison has series, but for those of TLS and quotas, which are off, and of absence.
+	withoutSeries := regexp.MustCompile(`^Paddock(Certificate|Unavailable|QuotaRefusesWrites|BackupIsOld)`)
 	var rules struct {
 		Groups []struct {
 			Rules []struct{ Name, Query string }
