@@ -103,17 +103,24 @@ zk3$ systemctl start paddock`)
 	d.closeACLs()
 }
 
-// backUp runs the line for cron of docs/operate/production.md on zk1.
-func (d *drill) backUp() {
-	line := regexp.MustCompile(`(?m)^0 \* \* \* \* zookeeper (.+)$`).FindStringSubmatch(read(d.t, productionPage))
+// backupService returns the command of the backup service of docs/operate/production.md.
+func (d *drill) backupService() string {
+	unit := strings.ReplaceAll(d.printedFile("paddock-backup.service"), "\\\n", "")
+	line := regexp.MustCompile(`(?m)^ExecStart=(.+)$`).FindStringSubmatch(unit)
 	if line == nil {
-		d.t.Fatalf("%s has no line for cron", productionPage)
+		d.t.Fatalf("%s has no backup service", productionPage)
 	}
 	command := line[1]
 	if !d.secured() {
 		command, _, _ = strings.Cut(command, " --tls-")
 	}
-	d.do("zk1$ sudo -u zookeeper " + command + "\n…")
+	return "sudo -u zookeeper " + command
+}
+
+// backUp does one run of the backup service on zk1.
+func (d *drill) backUp() {
+	once := regexp.MustCompile(` --(every|metrics) \S+`).ReplaceAllString(d.backupService(), "")
+	d.do("zk1$ " + once + "\n…")
 }
 
 // nowIs makes a time that the page prints stand for this instant. Earlier writes are not after

@@ -124,25 +124,35 @@ func TestProduction(t *testing.T) {
 	d.followProduction("4. Start the servers")
 	d.closeACLs()
 	d.followProduction("7. Verify")
-	d.backUp()
+	service := strings.Replace(d.backupService(), "--metrics :", "--metrics localhost:", 1)
+	d.do("zk1$ " + service + " > backup.log 2>&1 &")
 	for _, command := range []string{"get /shop/total", "create /x", "create /zookeeper/x", "create /zookeeper/quota/x"} {
 		d.do("$ ! paddock cli -tls-keystore pki/backup.pem " + command + "\nInsufficient permission…")
 	}
 	d.do("$ ! paddock status --tls=false\n…\n$ ! env -u PADDOCK_TLS_KEYSTORE paddock status\n…")
 
 	targets := regexp.MustCompile(`zk\d[\w.]+:\d+`).FindAllString(casesOfPage(t, productionPage)["Monitoring"], -1)
-	if len(targets) != len(d.hosts) {
-		t.Errorf("Prometheus scrapes %q", targets)
+	if len(targets) != len(d.hosts)+1 {
+		t.Fatalf("Prometheus scrapes %q", targets)
 	}
-	for _, target := range targets {
+	for _, target := range targets[:len(d.hosts)] {
+		d.awaitMetric(target, `paddock_quorum_certificate_seconds_left`)
+	}
+	d.awaitMetric(targets[len(d.hosts)], `paddock_backup_last_success_timestamp_seconds [1-9]`)
+}
+
+// awaitMetric waits until a line of a target's metrics begins with the pattern.
+func (d *drill) awaitMetric(target, pattern string) {
+	line := regexp.MustCompile("(?m)^" + pattern)
+	testutil.Await(d.t, pattern+" at "+target, func() bool {
 		res, err := http.Get("http://" + d.shell.withFreePorts(target) + "/metrics")
-		must(t, err)
-		metrics, err := io.ReadAll(res.Body)
-		res.Body.Close()
-		if !strings.Contains(string(metrics), "\npaddock_quorum_certificate_seconds_left") {
-			t.Errorf("%s does not report the certificate's expiry: %s, %v", target, res.Status, err)
+		if err != nil {
+			return false
 		}
-	}
+		defer res.Body.Close()
+		metrics, err := io.ReadAll(res.Body)
+		return err == nil && line.Match(metrics)
+	})
 }
 
 // awaitCertificates waits until the client port and the election port of each host present its current certificate.

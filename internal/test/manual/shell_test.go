@@ -89,7 +89,7 @@ func newShell(t *testing.T, bin string) *shell {
 
 var (
 	serverSetting = regexp.MustCompile(`^(\w*(JVMFLAGS|JAVA_)|ZOO_|BASH_ENV=)|` + testutil.ConnectionVariable.String())
-	printedPort   = regexp.MustCompile(`\b(218\d|2[1-3]99\d|808\d|[23]888|7000|9998)\b`)
+	printedPort   = regexp.MustCompile(`\b(218\d|2[1-3]99\d|808\d|[23]888|7000|9142|9998)\b`)
 	printedHost   = regexp.MustCompile(`zk(\d|\{[\d,.]+\})\.example\.com`)
 	defaultServer = regexp.MustCompile(`paddock server( &| --|$)`)
 	// noise is what depends on the machine: bash's notice of a killed job, which comes

@@ -57,7 +57,7 @@ scp() {
 # All files belong to the test's user, so chown USER FILE... only checks that they exist.
 chown() { ls "${@:2}" > /dev/null; }
 
-# sudo -u USER COMMAND... drops the variables, as cron does too.
+# sudo -u USER COMMAND... drops the variables, as systemd does too.
 sudo() { env -i "PATH=$PATH" "${@:3}"; }
 
 # variables HOST sets the array "environment" to the variables of that container.
