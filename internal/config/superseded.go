@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paddock/internal/consensus/quorum"
+	"paddock/proto"
 )
 
 // CheckSuperseded returns an error if the main file has gone back to a server list that a reconfig has replaced, and
@@ -31,7 +32,7 @@ func (c *Config) CheckSuperseded(served *quorum.Config) error {
 		case members == nil:
 		case members.SameQuorums(e.Members):
 			hadList = true
-		case hadList && members.SameQuorums(served):
+		case hadList && members.SameQuorums(served) && madeByReconfig(file):
 			successor = file
 		}
 	}
@@ -47,6 +48,10 @@ func (c *Config) CheckSuperseded(served *quorum.Config) error {
 		"beside the current voters %v, and lose acknowledged writes. %s",
 		c.MembersSource(), e.Members.Voters(), served.Voters(), remedy)
 }
+
+// madeByReconfig reports whether a dynamic file has the version of a transaction. An edited list gets that of a
+// new epoch, and its operator may edit it back.
+func madeByReconfig(file string) bool { return proto.Zxid(dynamicVersion(file)).Counter() != 0 }
 
 // dynamicFiles returns the absolute paths of the committed dynamic files of a main file, oldest first.
 func dynamicFiles(main string) (files []string) {
