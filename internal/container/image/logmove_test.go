@@ -55,6 +55,7 @@ func TestKeepLogs(t *testing.T) {
 		"a variable":           {t.Context(), onlyDataIsNamed, "ZOO_DATA_LOG_DIR=/datalog", "/datalog", warning},
 		"a key":                {t.Context(), onlyDataIsNamed, "ZOO_CFG_EXTRA=dataLogDir=/datalog", "/datalog", warning},
 		"the copy fails":       {ended, onlyDataIsNamed, "", "/datalog", warning},
+		"version-2 lasts":      {t.Context(), onlyDataIsNamed + " /datalog/version-2", "", "/datalog", ""},
 		"both volumes last":    {t.Context(), "/data /datalog", "", "/datalog", ""},
 	} {
 		root := migrated(t, tc.mounts)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/vfs"
 )
 
@@ -85,7 +86,7 @@ func (s *Setup) endsWithContainer(dir string) bool {
 // losesLogs reports whether the next container would get the volume of dataDir, but not logDir.
 func (s *Setup) losesLogs(dataDir, logDir string) bool {
 	onLastingVolume := s.mountOf(dataDir).isVolume() && !s.endsWithContainer(dataDir) && !s.IsTemporary(dataDir)
-	return onLastingVolume && s.endsWithContainer(logDir)
+	return onLastingVolume && s.endsWithContainer(datadir.Files(logDir))
 }
 
 // warnOfAnonymousVolumes adds a warning if the next container of a Compose service would not get one of dirs.
