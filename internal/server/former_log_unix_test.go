@@ -142,6 +142,19 @@ func TestFormerLogEnds(t *testing.T) {
 	}
 }
 
+// Apache's server would replay an overlap twice.
+func TestLogThatWasMovedBackLosesItsOverlap(t *testing.T) {
+	for _, paths := range [][]string{nil, {"/after"}} {
+		runInBubble(t, fmt.Sprint(paths), func(t *testing.T) {
+			s, _ := withFormerLog(t)
+			s.sh("grep -q /during old/version-2/log.1; mv old/version-2/* data/version-2")
+			s.write(paths...)
+			s.c.must(s.Stop())
+			s.sh("cd data/version-2; grep -q /before log.1; test $(grep -l /during log.*) = log.4")
+		})
+	}
+}
+
 func TestHangOfTheFormerLogsDiskIsReported(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s, disk := withFormerLog(t)

@@ -181,6 +181,41 @@ func TestStartKeepsTheTimeOfARestoredSnapshot(t *testing.T) {
 	})
 }
 
+func TestFirstWriteRenewsAnOldRestoredSnapshot(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := newSite(t, false)
+		s.run("/a")
+		s.run()
+		s.sh("cd data/version-2; rm log.* snapshot.0 .paddock.started; touch -t " + longAgo + " snapshot.3")
+		s.c.must(s.Start())
+		synctest.Wait()
+		s.write("/b")
+		synctest.Wait()
+		s.c.must(s.Stop())
+		s.sh("rm data/version-2/snapshot.3")
+		s.want("a b zookeeper")
+	})
+}
+
+// The scripts undo the steps of the last start that a kill would have prevented.
+func TestKillLeavesNoSnapshotBehind(t *testing.T) {
+	for name, script := range map[string]string{
+		"before the snapshot": "mv snapshot.3 data/version-2; rm data/version-2/snapshot.6",
+		"before the removal":  "mv snapshot.3 data/version-2",
+	} {
+		runInBubble(t, name, func(t *testing.T) {
+			s := newSite(t, false)
+			s.run("/a")
+			s.run("/b")
+			s.sh("cp data/version-2/snapshot.3 .")
+			s.run()
+			s.sh(script)
+			s.run()
+			s.wantSnapshots("snapshot.0 snapshot.6")
+		})
+	}
+}
+
 func TestStartWithoutRoomForASnapshot(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s, disk := newSite(t, false), &fullDisk{FS: unflushed{vfs.OS}}
@@ -240,6 +275,43 @@ func TestLateLogDiskHidesNoWrite(t *testing.T) {
 			s.wantWarnings(otherLogs, tc.warnings)
 		})
 	}
+}
+
+// The former log has the transaction of the newest snapshot.
+func TestLogDiskIsMissingAfterASwitch(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := newSite(t, true)
+		s.Settings["snapCount"] = "40"
+		s.c.must(s.Start())
+		s.write("/first")
+		s.sh("mv log stale; mkdir -p log/version-2")
+		s.Log.Await(t, "data files repaired")
+		for i := range 14 {
+			s.write(fmt.Sprint("/first/", i))
+		}
+		s.Log.Await(t, formerEnded)
+		s.write("/acknowledged")
+		s.c.must(s.Stop())
+		s.sh("mv log disk; mv stale log")
+		s.run("/astray", "/more")
+		s.run("/later")
+		s.sh("mv log stale; mv disk log")
+		s.want("acknowledged first zookeeper")
+		s.wantWarnings(otherLogs, 2)
+	})
+}
+
+func TestResetLeavesNoMarkerBehind(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := newSite(t, true)
+		s.run("/a", "/b", "/c")
+		s.run()
+		s.sh("rm -r data/version-2/* log/*")
+		s.run("/new")
+		s.run()
+		s.wantSnapshots("snapshot.0 snapshot.3")
+		s.wantWarnings(otherLogs, 0)
+	})
 }
 
 func TestOtherLogsCountAfterADayOfWrites(t *testing.T) {

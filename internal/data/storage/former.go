@@ -3,6 +3,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -15,7 +16,7 @@ import (
 // (docs/internals/decisions/0027-a-server-repairs-its-files.md#the-former-log).
 
 var (
-	errNotFormer   = errors.New("the log was deleted, or is back beside the current one")
+	errNotFormer   = errors.New("it is no former log any more") // not logged
 	errOverwritten = errors.New("another program has overwritten it")
 	errRolledOver  = errors.New("the log has rolled over")
 )
@@ -27,6 +28,9 @@ func (l *Log) retireFile() {
 	}
 	l.former = append(l.former, l.file)
 	l.file = nil
+	for _, f := range l.former {
+		f.overlap = f.end
+	}
 }
 
 // appendToFormer durably appends entries to the former logs. A failure ends only that copy, because an
@@ -44,13 +48,17 @@ func (l *Log) appendToFormer(entries []byte) {
 func (l *Log) appendCopy(f *logFile, entries []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	place := f.Place()
-	if place == vfs.Nowhere || place == vfs.AtItsPath && l.file.Place() == vfs.AtItsPath {
+	if f.Place() == vfs.Nowhere {
 		return errNotFormer
 	}
 	f.pad.stop() // it would judge the free space by the current directory
 	if lacksByte(f, endMark, f.end-1) {
 		return errOverwritten // an append would leave a hole
+	}
+	if f.Place() == vfs.AtItsPath && l.file.Place() == vfs.AtItsPath {
+		// It was moved back. Apache's server would replay the transactions of both files, and damage its tree.
+		f.end = f.overlap
+		return cmp.Or(f.Truncate(f.end), errNotFormer)
 	}
 	for done := 0; done < len(entries); {
 		piece := nextPiece(entries[done:], f.end+int64(done))
@@ -66,6 +74,17 @@ func (l *Log) appendCopy(f *logFile, entries []byte) error {
 	}
 	f.end += int64(len(entries))
 	return nil
+}
+
+// closeFormer closes the former logs at a shutdown. Like an append, it first trims those that were moved back.
+func (l *Log) closeFormer() {
+	if l.err == nil && l.file != nil {
+		l.appendToFormer(nil)
+	}
+	for _, f := range l.former {
+		l.store.endFile(f)
+	}
+	l.former = nil
 }
 
 // endFormer closes a former log in the background.

@@ -145,6 +145,9 @@ func (r *recovery) startEmpty() error {
 	if err := r.store.fs.Remove(r.store.initializePath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("storage: %w", err)
 	}
+	if err := datadir.RemoveStarted(r.store.fs, r.store.snapDir); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
 	return r.tidy()
 }
 

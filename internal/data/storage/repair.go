@@ -27,7 +27,7 @@ type RepairStatus struct {
 // AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.
 const AdviceSwitched = "The previous data directory is stale from the next log rollover at the latest. To use it again, " +
 	"put it back at the configured path while the server is running, " +
-	"or stop the server and copy the current data into it"
+	"or stop the server and replace its version-2 with a copy of the current one"
 
 // IsWiped reports whether neither a snapshot nor a log is left. Logs without a snapshot are not a wipe,
 // because a server cannot start from them.

@@ -21,6 +21,7 @@ type Start struct {
 
 	store           *Store
 	loaded, last    proto.Zxid // see InspectStart
+	maxLog          int64      // likewise
 	logs, snapshots []File     // the logs are those of earlier runs; the snapshots are usable, and at least one
 	own, besideLogs datadir.Started
 	logsMarked      bool // besideLogs was found
@@ -38,7 +39,8 @@ const (
 )
 
 // InspectStart reads the files of a server that has recovered up to loaded, and has begun to serve at last.
-func (s *Store) InspectStart(loaded, last proto.Zxid) (*Start, error) {
+// maxLog is Allowance.Log.
+func (s *Store) InspectStart(loaded, last proto.Zxid, maxLog int64) (*Start, error) {
 	logs, snapshots, err := s.purgeable()
 	if err != nil {
 		return nil, err
@@ -48,7 +50,7 @@ func (s *Store) InspectStart(loaded, last proto.Zxid) (*Start, error) {
 		return nil, ErrNoSnapshot
 	}
 	logs = slices.DeleteFunc(logs, func(f File) bool { return f.Zxid > loaded })
-	st := &Start{store: s, loaded: loaded, last: last, logs: logs, snapshots: snapshots}
+	st := &Start{store: s, loaded: loaded, last: last, maxLog: maxLog, logs: logs, snapshots: snapshots}
 	st.Newest = snapshots[len(snapshots)-1].Zxid
 	var marked bool
 	st.own, marked = datadir.ReadStarted(s.fs, s.snapDir)
@@ -71,57 +73,92 @@ func (st *Start) logsWereMoved() bool {
 	return !st.logsMarked && st.store.logsContinue(st.logs, st.own.Last)
 }
 
-// logsAreEstablished reports whether the logs have had a day of writes since the marker, or so many
-// that a snapshot includes them already.
+// logsAreEstablished reports whether the logs have had a day of writes since a start first doubted them, or so many
+// that a snapshot includes some already.
 func (st *Start) logsAreEstablished() bool {
-	if st.Newest > st.own.Last && st.store.logsLeadTo(st.logs, st.Newest) {
+	if st.besideLogs.DoubtedBy != st.own.Count {
+		return false
+	}
+	doubtedAt := st.besideLogs.Last
+	if st.Newest > doubtedAt && st.store.logsLeadTo(st.logs, st.Newest) {
 		return true
 	}
-	first, hasFirst := st.store.firstFrom(st.logs, st.own.Last+1)
+	first, hasFirst := st.store.firstFrom(st.logs, doubtedAt+1)
 	last, hasLast := st.store.firstFrom(st.logs, st.loaded)
 	return hasFirst && hasLast && last.Time-first.Time >= (24*time.Hour).Milliseconds()
 }
 
-// NoteOtherLogs ends a start on OtherLogs. Without a marker, they would pass for moved ones once they have a write.
-func (st *Start) NoteOtherLogs() error {
-	if st.logsMarked {
+// MarkOtherLogs records beside OtherLogs where their new writes begin, unless an earlier start has.
+func (st *Start) MarkOtherLogs() error {
+	if st.besideLogs.DoubtedBy == st.own.Count {
 		return nil
 	}
-	return datadir.Started{}.Write(st.store.fs, st.store.logDir)
+	marker := datadir.Started{Count: st.besideLogs.Count, Last: st.loaded, DoubtedBy: st.own.Count}
+	return marker.Write(st.store.fs, st.store.logDir)
 }
 
-// NoteNoSnapshot ends a start that has written no snapshot. A job that deletes by age must spare the newest one,
-// so it gets the current time. The exception is the snapshot of a restore, a repair or a leader: no log has its
-// transaction, so backups and points in time date its tree by the file.
-func (st *Start) NoteNoSnapshot() error {
-	if err := st.mark(st.own.Snapshot); err != nil {
+// Mark records the start, and the zxid of the snapshot that it is about to write, or 0. Since the marker comes
+// first, a kill at any later step leaves no snapshot that the next start would not replace.
+func (st *Start) Mark(z proto.Zxid) error {
+	if err := st.removeReplaced(st.own); err != nil {
 		return err
 	}
-	if st.Newest != 0 && st.Newest != st.own.Snapshot && !st.store.logsLeadTo(st.logs, st.Newest) {
-		return nil
+	previous := st.own.Snapshot
+	if st.index(previous) < 0 {
+		previous = st.own.Replaces
+	}
+	marker := datadir.Started{Count: max(st.own.Count, st.besideLogs.Count) + 1, Last: st.last, Snapshot: previous}
+	if z != 0 && z != previous {
+		marker.Snapshot, marker.Replaces = z, previous
+	}
+	return st.store.writeStarted(marker)
+}
+
+// Redate gives the newest snapshot the current time, so that a job that deletes by age spares it. It reports false
+// for a snapshot that no log leads to, as after a restore: backups and points in time date that tree by its file.
+func (st *Start) Redate() (bool, error) {
+	isOwn := st.Newest == 0 || st.Newest == st.own.Snapshot
+	if !isOwn && !st.store.logsLeadTo(st.logs, st.Newest) {
+		return false, nil
 	}
 	err := userdir.SetTime(st.snapshots[len(st.snapshots)-1].Path, time.Now())
 	if errors.Is(err, fs.ErrNotExist) { // the file system is in memory, or a repair follows
-		return nil
+		err = nil
 	}
-	return err
+	return true, err
 }
 
-// NoteSnapshot ends a start that has written the snapshot of z. It replaces that of the previous start, so that
-// restarts neither fill the disk nor push history out of SnapRetain. maxLog is Allowance.Log.
-func (st *Start) NoteSnapshot(z proto.Zxid, maxLog int64) error {
-	if err := st.mark(z); err != nil {
-		return err
+// Replace follows Mark, once the snapshot of z exists. It removes that of the previous start, so that restarts
+// neither fill the disk nor push history out of SnapRetain.
+func (st *Start) Replace(z proto.Zxid) error {
+	marker := st.store.started
+	if marker.Snapshot != z { // a second attempt shows a later tree
+		marker.Snapshot = z
+		if err := st.store.writeStarted(marker); err != nil {
+			return err
+		}
 	}
-	s := st.store
-	i := slices.IndexFunc(st.snapshots, func(f File) bool { return f.Zxid == st.own.Snapshot })
-	if i < 1 || st.own.Snapshot == datadir.RepairedAt(s.fs, s.snapDir) {
+	st.snapshots = append(st.snapshots, File{Zxid: z})
+	return st.removeReplaced(marker)
+}
+
+// removeReplaced removes the snapshot that a marker replaces, if its successor exists and history does not need it.
+func (st *Start) removeReplaced(marker datadir.Started) error {
+	s, i := st.store, st.index(marker.Replaces)
+	if i < 1 || st.index(marker.Snapshot) <= i || marker.Replaces == datadir.RepairedAt(s.fs, s.snapDir) {
 		return nil
 	}
-	if !st.isShortReplay(st.snapshots[i-1].Zxid, st.own.Snapshot, maxLog) {
+	if !st.isShortReplay(st.snapshots[i-1].Zxid, marker.Replaces) {
 		return nil
 	}
-	return s.fs.Remove(st.snapshots[i].Path)
+	path := st.snapshots[i].Path
+	st.snapshots = slices.Delete(st.snapshots, i, i+1)
+	return s.fs.Remove(path)
+}
+
+// index returns the position of a snapshot in st.snapshots, or -1.
+func (st *Start) index(z proto.Zxid) int {
+	return slices.IndexFunc(st.snapshots, func(f File) bool { return f.Zxid == z })
 }
 
 // manyLogs is how many logs may lie between two snapshots that stay.
@@ -130,8 +167,8 @@ const manyLogs = 100
 // isShortReplay reports whether the logs lead from one snapshot to another without a gap, and are too short to
 // deserve the second. Otherwise a server that restarts before each regular snapshot would keep only its first
 // and its latest, and no purge could remove a log.
-func (st *Start) isShortReplay(from, to proto.Zxid, maxLog int64) bool {
-	plan, opt := Plan{Logs: st.logs}, st.store.opt
+func (st *Start) isShortReplay(from, to proto.Zxid) bool {
+	plan, opt, maxLog := Plan{Logs: st.logs}, st.store.opt, st.maxLog
 	if len(plan.From(from))-len(plan.From(to)) > manyLogs {
 		return false
 	}
@@ -147,11 +184,6 @@ func (st *Start) isShortReplay(from, to proto.Zxid, maxLog int64) bool {
 		return nil
 	})
 	return err == nil
-}
-
-func (st *Start) mark(snapshot proto.Zxid) error {
-	count := max(st.own.Count, st.besideLogs.Count) + 1
-	return st.store.writeStarted(datadir.Started{Count: count, Last: st.last, Snapshot: snapshot})
 }
 
 // renewStarted restores the marker after a repair. It raises the count, because a directory that was switched

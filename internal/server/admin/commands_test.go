@@ -110,7 +110,7 @@ func TestNoCommandShowsASecret(t *testing.T) {
 		has(t, run(s, "sysp"), `"zookeeper.snapCount" : "777"`, `"my.password" : "\*+"`, `"os.name" : "\w`)
 		has(t, run(s, "sysp"), `"vault.passphrase" : "\*+"`, `"jute.maxbuffer" : "77777"`, `"zookeeper.server.1" : "\w`)
 		has(t, run(s, "icfg"), `ldap.bindPass=\*+`, "# see: the manual", `server.1=\w`)
-		has(t, run(s, "lsnp"), `"zxid" : "[0-9a-f]{1,9}"`, `"timestamp" : \d{10},`)
+		has(t, run(s, "lsnp"), `"zxid" : "[0-9a-f]{1,9}"`, `"timestamp" : \d{9,10},`)
 		has(t, run(s, "dirs"), `"datadir_size" : [1-9]`, `"logdir_size" : [1-9]`)
 		has(t, run(s, "hand"), `"command" : "hand",\n  "error" : "Unknown command: hand"`)
 	})

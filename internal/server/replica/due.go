@@ -64,7 +64,8 @@ func (s *Snapshotter) isDue(log *storage.Log, synced bool) bool {
 	switch {
 	case s.opt.SnapExact && log.WantsSnapshot():
 		return true
-	case synced && log.Long() && s.isOld(), synced && s.snapshotMakesRoom(log.SinceSnapshot().Bytes):
+	case synced && (log.Long() || s.keptOldDate.Load()) && s.isOld(),
+		synced && s.snapshotMakesRoom(log.SinceSnapshot().Bytes):
 		// Before the sync, a snapshot could capture transactions that the leader is about to truncate.
 		return true
 	case !log.Long():
@@ -93,7 +94,10 @@ func (s *Snapshotter) isOld() bool {
 }
 
 // resetAge is called for every attempt, so that a failed snapshot is not retried at every write.
-func (s *Snapshotter) resetAge() { s.lastAttempt.Store(new(time.Now())) }
+func (s *Snapshotter) resetAge() {
+	s.lastAttempt.Store(new(time.Now()))
+	s.keptOldDate.Store(false)
+}
 
 // loadAge takes the age from the newest snapshot's file. An unknown or future time counts as now.
 func (s *Snapshotter) loadAge() {

@@ -57,6 +57,9 @@ type Snapshotter struct {
 
 	loaded  proto.Zxid // of the tree that the server has read from its files
 	serving sync.Once  // see Serving
+	// keptOldDate says that the start has neither written a snapshot nor given the newest one a new time. If that
+	// file is old, a cleanup job may delete it, so the first write makes a snapshot due.
+	keptOldDate atomic.Bool
 
 	repairOpt    atomic.Pointer[RepairOptions] // nil until EnableRepair
 	repairStatus atomic.Pointer[storage.RepairStatus]

@@ -49,35 +49,50 @@ func (s *Snapshotter) Serving(inDoubt func() bool) {
 	})
 }
 
-// run writes the snapshot unless it is needless or could do harm, and then records the start.
+// run records the start, and writes the snapshot unless it is needless or could do harm.
 func (s *startSnapshot) run() (err error) {
 	defer s.exact.Close()
 	defer s.Hold()()
-	if s.files, err = s.store.InspectStart(s.loaded, s.exact.Zxid); err != nil {
+	allowance := s.allowance.Load()
+	if s.files, err = s.store.InspectStart(s.loaded, s.exact.Zxid, allowance.Log); err != nil {
 		return err
 	}
 	if s.files.Logs == storage.OtherLogs {
 		s.opt.Logger.Warn("dataLogDir is not the directory of the last start: if its disk is not mounted, stop the "+
 			"server and mount it. Until these logs have had a day of writes, a start writes no snapshot",
 			"dir", s.store.LogDir())
-		return s.files.NoteOtherLogs()
+		return s.files.MarkOtherLogs()
 	}
-	allowance := s.allowance.Load()
 	if s.files.Newest >= min(s.loaded, s.exact.Zxid) {
-		return s.files.NoteNoSnapshot()
+		return s.skip()
 	}
 	if s.size > allowance.Snapshot {
 		s.opt.Logger.Warn("low disk space: no snapshot is written after this start, so older logs are still needed",
 			"bytes", s.size)
-		return s.files.NoteNoSnapshot()
+		return s.skip()
+	}
+	if err := s.files.Mark(s.exact.Zxid); err != nil {
+		return err
 	}
 	s.owed.Add(1)
 	zxid, err := s.write()
 	s.endOwed(err)
 	if err != nil {
-		return s.files.NoteNoSnapshot()
+		_, err := s.files.Redate()
+		return err
 	}
-	return s.files.NoteSnapshot(zxid, allowance.Log)
+	return s.files.Replace(zxid)
+}
+
+// skip ends a start that writes no snapshot.
+func (s *startSnapshot) skip() error {
+	if err := s.files.Mark(0); err != nil {
+		return err
+	}
+	redated, err := s.files.Redate()
+	// Unknown logs that do not lead to the snapshot may be stale ones, whose writes no snapshot may include.
+	s.keptOldDate.Store(!redated && s.files.Logs == storage.SameLogs && s.size <= s.allowance.Load().Snapshot)
+	return err
 }
 
 // write prefers the exact snapshot, which needs no log. If that takes too much memory, or must begin

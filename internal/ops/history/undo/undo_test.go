@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/ops/history/past"
@@ -399,7 +400,9 @@ func TestIncompleteFiles(t *testing.T) {
 			server.Restart()
 			s.c = s.connect("")
 		}
+		synctest.Wait() // for the snapshot of the last start
 		s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
+		s.must(os.Remove(filepath.Join(s.dir, "snapshot.c")))
 		s.must(os.Remove(filepath.Join(s.dir, "log.5")))
 		_, err := Find(s.ctx, s.files(), past.Query{Path: "/", Since: moments[0]}, Kinds{})
 		s.expectError(err, "the transaction logs lack the changes after 0x4")
