@@ -28,7 +28,7 @@ func Passes(ctx context.Context, opt Options, m *manifest.Manifest) (bool, error
 	if err != nil {
 		return false, err
 	}
-	s := &survey{fs: r.pace}
+	s := r.surveyOfServer(src)
 	logs, err := s.list(src)
 	if err == nil {
 		err = s.scan(logs, have.zxid, have.zxid)

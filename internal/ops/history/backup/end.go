@@ -3,10 +3,12 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"paddock/internal/data/storage"
@@ -92,6 +94,10 @@ func (e end) collect(s *survey, last proto.Zxid) (evidence.Evidence, error) {
 	if err != nil {
 		return facts, err
 	}
+	if e.marks.isRestoreOtherThan(theirs) || theirs.isRestoreOtherThan(e.marks) {
+		facts.Conflict = fmt.Sprintf("only one of them comes from the restore at %s", e.zxid)
+		return facts, nil
+	}
 	for _, kind := range []string{"transactions", "digests", "znodes"} {
 		if e.marks[kind] == "" || theirs[kind] == "" {
 			continue
@@ -115,6 +121,15 @@ func (m marks) loggedAt() time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(ms)
+}
+
+// isRestoreOtherThan reports whether m ends in a restore that other lacks. Equal trees do not show that: the original
+// can open a session with the zxid of a restore, and each other restore of the same data takes that zxid too.
+func (m marks) isRestoreOtherThan(other marks) bool {
+	if m["restore"] == "" {
+		return false
+	}
+	return other["transactions"] != "" || other["restore"] != "" && other["restore"] != m["restore"]
 }
 
 func (s *survey) marksAt(z proto.Zxid) (marks, error) {
@@ -158,6 +173,11 @@ func (m marks) readSnapshot(s *survey, z proto.Zxid) error {
 		return err
 	}
 	m["znodes"] = fmt.Sprint(facts.Sum)
+	if z == s.restored && z != 0 && m["transactions"] == "" {
+		// Members get the snapshot at different times, but share the lineage that it begins.
+		written := strconv.FormatInt(s.written(s.snapshots[i].Path).UnixMilli(), 10)
+		m["restore"] = cmp.Or(s.lineage.ID, written)
+	}
 	// Apache's server writes the zxid 0 for no digest.
 	if d := facts.Digest; d != nil && d.Version == proto.DigestVersion && d.Zxid == z && z != 0 {
 		m["digests"] = fmt.Sprint(d.Tree)

@@ -15,7 +15,6 @@ import (
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/ops/history/provenance"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -98,7 +97,7 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	s = &survey{fs: r.pace, lineage: provenance.LineageOfFiles(src)}
+	s = r.surveyOfServer(src)
 	if s.snapshots, err = src.Snapshots(); len(s.snapshots) == 0 || src.IsFile() {
 		logs, _ := src.Logs()
 		advice := storage.AdviceWithoutSnapshot(logs)

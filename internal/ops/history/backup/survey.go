@@ -5,9 +5,11 @@ package backup
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
+	"paddock/internal/ops/history/provenance"
 	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
@@ -22,6 +24,18 @@ type survey struct {
 	parts     []part         // ascending
 	hasLogs   bool
 	lineage   evidence.Lineage
+	restored  proto.Zxid                  // see provenance.RestoreOfFiles
+	written   func(path string) time.Time // needed if restored is set
+}
+
+// surveyOfServer returns an empty survey of the server's files.
+func (r *run) surveyOfServer(src *storage.Source) *survey {
+	return &survey{
+		fs:       r.pace,
+		lineage:  provenance.LineageOfFiles(src),
+		restored: provenance.RestoreOfFiles(src),
+		written:  r.Written,
+	}
 }
 
 // A part is consecutive transactions in one log. A part ends at each snapshot's zxid, and at the survey's first.

@@ -12,6 +12,7 @@ import (
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/probe/words"
+	"paddock/proto"
 )
 
 // This file is the only collector that knows how members record their history.
@@ -47,6 +48,15 @@ func lineageOf(note *lineage.Lineage) evidence.Lineage {
 func LineageOfFiles(src *storage.Source) evidence.Lineage {
 	dir, _ := src.Notes().ReadLineage()
 	return lineageOf(dir.File)
+}
+
+// RestoreOfFiles returns the zxid of the snapshot with which an offline restore began the data, or 0.
+func RestoreOfFiles(src *storage.Source) proto.Zxid {
+	dir, _ := src.Notes().ReadLineage()
+	if dir.File == nil || dir.File.Origin.Kind != lineage.Restored {
+		return 0
+	}
+	return dir.File.Origin.Zxid
 }
 
 // LineageOfBackup returns the lineage of the member that the last run has copied. m may be nil.
