@@ -22,8 +22,8 @@ import (
 // and a run that is killed leaves no multipart upload, which would be invisible and still be billed.
 var pieceSize int64 = 8 << 20
 
-// firstPiece matches a name that every chain in pieces has.
-var firstPiece = regexp.MustCompile(`^snapshot\..*-[0-9a-f]{16}-00000$`)
+// firstPiece matches a name that every chain with pieces has. An uploaded directory may have only logs in pieces.
+var firstPiece = regexp.MustCompile(`^(log|snapshot)\..*-[0-9a-f]{16}-00000$`)
 
 // pieceName has the file's checksum, so that no run overwrites the data of another, even in a store without conditions.
 func pieceName(f manifest.File, i int) string {

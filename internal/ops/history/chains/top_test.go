@@ -202,3 +202,18 @@ func TestPlainBackupAdmitsNoOtherServer(t *testing.T) {
 		r.wantChains("0")
 	})
 }
+
+// A plain backup was uploaded to a bucket, was continued there, and has been downloaded again.
+func TestCopyOfABucketWithOnlyLogsInPieces(t *testing.T) {
+	plain(t, func(r *rig, dir string) {
+		r.runAfter(0, "0")
+		r.store = struct{ store.Store }{r.store} // runs do not see that it is a directory
+		r.serve(middle)
+		r.runAfter(0, "0")
+		if !In(dir) {
+			r.Fatal("the directory would be read without its pieces")
+		}
+		r.store = store.Dir(dir)
+		r.wantRestored("now", "0x30")
+	})
+}
