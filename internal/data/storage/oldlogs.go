@@ -5,8 +5,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"paddock/internal/data/datadir"
@@ -17,7 +15,8 @@ import (
 // would replay them on the restored snapshot, and build a tree that never existed. Call it before Recover.
 //
 // Logs that end before the snapshot do no harm. And once there is another snapshot, the files may be the old ones
-// again, beside a lineage file that has outlived a removal of version-2/*.
+// again, beside a lineage file that has outlived a removal of version-2/*. If a purge has left only old logs that
+// begin after the snapshot, only their digests tell them from new ones: a copy changes the dates of files.
 func (s *Store) CheckOldLogs() error {
 	restored, ok := datadir.RestoredZxid(s.fs, s.snapDir)
 	if !ok {
@@ -32,33 +31,20 @@ func (s *Store) CheckOldLogs() error {
 	}
 	for _, f := range (Plan{Logs: logs}).From(restored) {
 		// The first start after a restore begins a new log, so no log of the new data is named at or before it.
-		isOld := f.Zxid <= restored || s.predatesRestore(f, snapshots[0])
-		if isOld && s.passes(f, restored) {
-			return fmt.Errorf("storage: %s is from before the restore that wrote %s, and would be replayed on it "+
-				"(nothing was changed; move the old logs out of %s, and start again)",
+		if f.Zxid <= restored && s.passes(f, restored) {
+			return fmt.Errorf("storage: %s is from before the restore that wrote %s (nothing was changed; "+
+				"move the old logs out of %s, leave any that were written after the restore, and start again)",
 				f.Path, snapshots[0].Path, s.logDir)
 		}
 	}
 	return nil
 }
 
-// predatesRestore reports whether a log is older than the restored snapshot. A copy can change the dates of
-// files, so they count only until the first start, and only in a directory that the restore has not checked.
-func (s *Store) predatesRestore(log, snapshot File) bool {
-	if _, started := datadir.ReadStarted(s.fs, s.snapDir); started || s.logDir == s.snapDir {
-		return false
-	}
-	logged, errLog := os.Stat(log.Path)
-	restored, errSnapshot := os.Stat(snapshot.Path)
-	return errLog == nil && errSnapshot == nil && logged.ModTime().Before(restored.ModTime()) &&
-		datadir.IsUnusedRestore(filepath.Dir(s.snapDir))
-}
-
-// passes reports whether a log has a transaction after z. Recover reports damage.
+// passes reports whether a log has the transaction z, or a later one. Recover reports damage.
 func (s *Store) passes(log File, z proto.Zxid) bool {
 	errLater := errors.New("a later transaction")
 	_, err := ScanLog(s.fs, log.Path, func(e Entry) error {
-		if e.Zxid > z {
+		if e.Zxid >= z {
 			return errLater
 		}
 		return nil

@@ -3,6 +3,7 @@
 package backup
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 )
@@ -31,6 +33,9 @@ func TestServerRefusesLogsFromBeforeARestore(t *testing.T) {
 		"the logs end before the snapshot": {afterBackup: func(*testing.T, *servertest.Server) {}},
 		"a log passes the snapshot": {refused: true, afterBackup: func(t *testing.T, s *servertest.Server) {
 			create(t, s, "/later")
+		}},
+		"a log ends at the snapshot": {refused: true, afterBackup: func(t *testing.T, s *servertest.Server) {
+			connect(t, s).Detach()
 		}},
 		"a log begins after the snapshot": {refused: true, afterBackup: func(t *testing.T, s *servertest.Server) {
 			connect(t, s).Detach() // this session has the zxid that the restored snapshot will get
@@ -70,4 +75,56 @@ func TestServerRefusesLogsFromBeforeARestore(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Apache's standalone server leaves no trace of its start, and a copy can date its logs before the restore.
+func TestServerAcceptsCopiedLogsFromAfterARestore(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		opt, logDir, dir := settings(), t.TempDir(), t.TempDir()
+		opt.Settings["dataLogDir"] = logDir
+		s := servertest.Start(t, opt)
+		create(t, s, "/first")
+		source := ofServer(t, s)
+		source.LogDir = logDir
+		backUp(t, source, dir)
+		empty(t, s)
+		must(t, os.RemoveAll(datadir.Files(logDir)))
+		must(t, os.Mkdir(datadir.Files(logDir), 0o755))
+		restoreDir(t, dir, past.Moment{}, s.DataDir)
+		must(t, s.Start())
+		create(t, s, "/new")
+		empty(t, s)
+		restoreDir(t, dir, past.Moment{}, s.DataDir)
+		must(t, datadir.RemoveStarted(vfs.OS, datadir.Files(s.DataDir)))
+		must(t, datadir.RemoveStarted(vfs.OS, datadir.Files(logDir)))
+		dateLogs(t, logDir)
+		must(t, s.Start())
+		wantChildren(t, "first new", s)
+	})
+}
+
+// Apache's server starts with an old log that ends at the restored zxid, so the logs seem to have no gap.
+func TestBackupDoesNotFollowLogsAcrossARestore(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s, dir := servertest.Start(t, settings()), t.TempDir()
+		c := connect(t, s)
+		backUp(t, ofServer(t, s), dir)
+		_, _, err := c.CreateWithStat(t.Context(), "/lost", nil, open, 0)
+		must(t, err)
+		c.Detach()
+		must(t, s.Stop())
+		log := filepath.Join(datadir.Files(s.DataDir), "log.1")
+		old, err := os.ReadFile(log)
+		must(t, err)
+		must(t, s.Start())
+		empty(t, s)
+		restoreDir(t, dir, past.Moment{}, s.DataDir)
+		must(t, s.Start())
+		create(t, s, "/new")
+		must(t, s.Stop())
+		must(t, os.WriteFile(log, old, private))
+		if _, err := ToDir(t.Context(), ofDir(s.DataDir), dir); !errors.Is(err, ErrGap) {
+			t.Errorf("got %v, want a gap", err)
+		}
+	})
 }

@@ -111,7 +111,7 @@ func (s *survey) latest(z proto.Zxid) proto.Zxid {
 // so are they. What comes before a gap may not be: a member that gets a snapshot from its leader can keep proposals.
 func (s *survey) leadingTo(z proto.Zxid) (parts []part, after proto.Zxid) {
 	for _, p := range slices.Backward(s.parts) {
-		if p.last != z {
+		if p.last != z || s.isRestoredAt(z) {
 			break
 		}
 		parts, z = append(parts, p), p.first-1
@@ -122,6 +122,12 @@ func (s *survey) leadingTo(z proto.Zxid) (parts []part, after proto.Zxid) {
 	}
 	slices.Reverse(parts)
 	return parts, z
+}
+
+// isRestoredAt reports whether the snapshot z is that of an offline restore. A log that leads to it has the replaced
+// data. The lineage file alone does not tell, since it outlives a removal of version-2/*.
+func (s *survey) isRestoredAt(z proto.Zxid) bool {
+	return z == s.restored && slices.ContainsFunc(s.snapshots, func(f storage.File) bool { return f.Zxid == z })
 }
 
 // hasLogged reports whether the server got from one snapshot to the next by writes. A restore names its snapshot
