@@ -9,8 +9,10 @@ import (
 	"testing"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/observe/audit"
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/probe/words"
 )
 
@@ -32,6 +34,10 @@ func TestSnapshotsWithoutLogs(t *testing.T) {
 	reporting := func(srvr words.Srvr, err error) func(*testing.T, *Options) {
 		return func(_ *testing.T, opt *Options) { opt.Srvr = func() (words.Srvr, error) { return srvr, err } }
 	}
+	hadWriters := func(t *testing.T, opt *Options) {
+		clients, _ := audit.ClientFiles(noteLogs(t, opt.DataDir, opt.DataDir))
+		must(t, os.WriteFile(clients.Path, []byte("{}\n"), private))
+	}
 	for _, c := range []struct {
 		name    string
 		prepare func(*testing.T, *Options)
@@ -49,6 +55,15 @@ func TestSnapshotsWithoutLogs(t *testing.T) {
 			noteLogs(t, opt.DataDir, logDir)
 		}, true},
 		{"the noted volume is not mounted", func(t *testing.T, opt *Options) { noteLogs(t, opt.DataDir, t.TempDir()) }, false},
+		{"clients have written to the stopped server", hadWriters, false},
+		{"clients had written before the running leader was wiped", func(t *testing.T, opt *Options) {
+			hadWriters(t, opt)
+			reporting(words.Srvr{Mode: "leader", Zxid: 1 << 32}, nil)(t, opt)
+		}, true},
+		{"it is an unused restore", func(t *testing.T, opt *Options) {
+			opt.DataDir = t.TempDir()
+			restoreDir(t, early(t), past.Moment{}, opt.DataDir)
+		}, true},
 		{"it is a backup", func(t *testing.T, opt *Options) {
 			opt.DataDir = filepath.Join(opt.DataDir, versionDir)
 			must(t, os.WriteFile(filepath.Join(opt.DataDir, manifest.Name), new(manifest.Manifest).Encode(), private))
@@ -68,4 +83,12 @@ func TestSnapshotsWithoutLogs(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAdviceForAnIdleLeaderWithoutLogs(t *testing.T) {
+	opt := ofDir(t.TempDir())
+	must(t, os.Rename(filepath.Join(early(t), "snapshot.0"), filepath.Join(opt.DataDir, "snapshot.0")))
+	opt.Srvr = func() (words.Srvr, error) { return words.Srvr{Mode: "leader", Zxid: 1 << 32}, nil }
+	_, err := ToDir(t.Context(), opt, t.TempDir())
+	wantError(t, err, "connect a client once")
 }

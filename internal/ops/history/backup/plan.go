@@ -10,12 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"paddock/internal/data/datadir"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/evidence"
 	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/sys/vfs"
 	"paddock/proto"
 )
 
@@ -129,27 +127,10 @@ func (r *run) survey(first proto.Zxid) (s *survey, last proto.Zxid, err error) {
 	case limit == storage.Latest && len(s.parts) > 0:
 		err = syncLog(r.FS, s.parts[len(s.parts)-1].path)
 	}
-	if err == nil && !s.hasLogs && last != to.reported && (!r.isKnownToHaveNoLogs() || s.hasLogged()) {
-		err = fmt.Errorf("%s has no logs, so its snapshots may lack committed transactions: "+
-			"name the zoo.cfg or DATADIR,DATALOGDIR with --from, and start the server if it has none yet. "+
-			"If only the snapshots are left, restore from them", r.DataDir)
+	if err == nil && !s.hasLogs {
+		err = r.checkWithoutLogs(s, last, to.reported)
 	}
 	return s, last, err
-}
-
-// isKnownToHaveNoLogs reports whether a source without logs is a backup, or has a note that names an empty directory.
-// Apache's quiet server has only the snapshot of its empty tree, if its logs are elsewhere.
-func (r *run) isKnownToHaveNoLogs() bool {
-	infos, _ := r.FS.ReadDir(r.DataDir) // the snapshots have been listed
-	if slices.ContainsFunc(infos, func(i vfs.Info) bool { return manifest.IsName(i.Name) }) {
-		return true
-	}
-	home := r.DataDir
-	if filepath.Base(home) == versionDir {
-		home = filepath.Dir(home)
-	}
-	noted := datadir.FindLogs(r.FS, home).Noted
-	return noted.Dir != "" && noted.Missing == nil && noted.Unlisted == nil && !noted.HasLog
 }
 
 // bases returns the snapshots that are newer than have, and from which the logs after a zxid lead to last.
