@@ -138,6 +138,21 @@ write_top_chain() {
 	store top backup data
 }
 
+# The backup ends at the snapshot of an offline restore. again is a second restore of the same data.
+write_restore_mark() {
+	mkdir "$work/mark"
+	cd "$work/mark"
+	serve one --port "${Z#*:}" --data-dir original
+	wait_for serves
+	fill
+	stop one
+	paddock restore --from original --to data
+	paddock backup --from data backup
+	sleep 1
+	paddock restore --from original --to again
+	store mark --format=pax backup data again # the mark has a file's time in ms
+}
+
 # A repair leaves .paddock.repaired, and here a gap between two logs.
 write_repaired() {
 	mkdir "$work/repaired"
