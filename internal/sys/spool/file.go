@@ -20,6 +20,8 @@ const inMemory = 1 << 20
 
 // A File stores blocks of bytes. The zero value is empty.
 type File struct {
+	Fits func(size int) bool // reports whether the disk may take another block; nil allows all
+
 	guard  memlimit.Guard
 	held   int // bytes in memory
 	disk   *os.File
@@ -44,7 +46,7 @@ func (f *File) Put(b []byte) (Block, error) {
 		f.disk, err = vfs.Scratch()
 		f.noDisk = err != nil
 	}
-	if f.disk == nil {
+	if f.disk == nil || f.Fits != nil && !f.Fits(len(b)) {
 		f.held += len(b)
 		return Block{held: append([]byte{}, b...)}, nil
 	}

@@ -68,7 +68,7 @@ func (r *run) plan(have end) (*plan, error) {
 	if s.lineage.ID != "" {
 		p.marks[manifest.LineageMark] = s.lineage.ID
 	}
-	if len(p.files) > 0 {
+	if len(p.files) > 0 && !r.NoTrial {
 		err = r.tryPlan(p, s.snapshots)
 	}
 	return p, cmp.Or(r.ctx.Err(), err)

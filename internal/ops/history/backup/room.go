@@ -5,6 +5,7 @@ package backup
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"syscall"
 
 	"paddock/internal/data/datadir"
@@ -35,6 +36,16 @@ func (r *run) checkRoom(dir string, files []*file) error {
 	}
 	return fmt.Errorf("%w: the backup needs %d KiB, and %s has %d KiB free%s; nothing was copied",
 		syscall.ENOSPC, size>>10+1, dir, free>>10, kept)
+}
+
+// tempFits reports whether a temporary file may grow by size bytes, and still leave the server its reserve.
+func (r *run) tempFits(size int) bool {
+	dir := os.TempDir()
+	free, err := r.FS.Free(dir)
+	if err != nil || free-int64(size) >= maxReserve {
+		return true
+	}
+	return int64(size) <= free-r.reserve(dir)
 }
 
 // reserve returns the bytes that must stay free in dir. A volume that has only backups may be filled.

@@ -56,3 +56,13 @@ func TestBackupLeavesRoomForTheServer(t *testing.T) {
 		})
 	}
 }
+
+func TestTrialLeavesRoomForTheServer(t *testing.T) {
+	opt := ofDir(early(t))
+	t.Setenv("TMPDIR", t.TempDir())
+	opt.FS = sizedDisk{opt.FS, maxReserve + 100, 1 << 40}
+	fits := newRun(t.Context(), opt).trialFiles(opt.DataDir, "", nil).TempFits
+	if !fits(100) || fits(101) {
+		t.Errorf("100 bytes fit: %t; 101 bytes fit: %t", fits(100), fits(101))
+	}
+}

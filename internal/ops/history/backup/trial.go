@@ -30,7 +30,7 @@ func (r *run) try(dataDir, logDir string, without []storage.File, last proto.Zxi
 // contradictions without the server's memory.
 func (r *run) tryPlan(p *plan, snapshots []storage.File) error {
 	without := p.unused(snapshots)
-	if p.Full || r.NoTrial {
+	if p.Full {
 		return r.try(r.DataDir, r.LogDir, without, p.Last)
 	}
 	r.Progress.Start("checking the digest", 0, "bytes")
@@ -44,7 +44,8 @@ func (r *run) trialFiles(dataDir, logDir string, without []storage.File) *past.F
 		hidden[f.Name] = 0
 	}
 	disk := vfs.Partial(r.pace, hidden)
-	return &past.Files{DataDir: dataDir, LogDir: logDir, Disk: disk, Trusted: true, Memory: r.Memory}
+	return &past.Files{DataDir: dataDir, LogDir: logDir, Disk: disk, Trusted: true, Memory: r.Memory,
+		TempFits: r.tempFits}
 }
 
 // judgeTrial fails only for a contradiction: the other failures concern files that the backup does not need,

@@ -34,6 +34,8 @@ type Files struct {
 	Warn     func(string)      // receives the limits of an answer, each once; may be nil
 	Memory   memlimit.Guard    // of all that is loaded from the files
 
+	TempFits func(size int) bool // the spool.File.Fits of a digest's temporary file; may be nil
+
 	warned  []string
 	checked checked
 	gaps    map[election]bool // the results of digestShowsGap, which take a replay

@@ -102,7 +102,7 @@ func (z *summed) apply(e *event) {
 
 // sumAt reads the files up to p. The caller closes the result, which holds any error.
 func (l *listing) sumAt(p Point, path string) *sum {
-	s := &sum{path: path}
+	s := &sum{path: path, file: spool.File{Fits: l.TempFits}}
 	s.Reset()
 	src, err := l.source("")
 	if err == nil {
@@ -116,7 +116,8 @@ func (s *sum) close() { s.file.Close() }
 
 func (s *sum) Reset() {
 	s.close()
-	*s = sum{path: s.path, seed: maphash.MakeSeed(), acls: map[int64][]proto.ACL{-1: zk.OpenACL}}
+	empty := spool.File{Fits: s.file.Fits}
+	*s = sum{path: s.path, file: empty, seed: maphash.MakeSeed(), acls: map[int64][]proto.ACL{-1: zk.OpenACL}}
 }
 
 func (s *sum) LoadSession(int64, int32) {}
