@@ -85,6 +85,7 @@ type run struct {
 	pace vfs.FS // its reads pause, show progress, and fail when ctx ends
 
 	asked    time.Time // just before the server was asked; zero if it is stopped
+	current  time.Time // the files had every transaction then; zero if the server's peers may have had more
 	warnings []string
 }
 

@@ -42,12 +42,17 @@ type reach struct {
 // proposals, and no file says where they begin.
 func (r *run) ask(dir string) (reach, error) {
 	text, err := vfs.ReadFile(r.FS, filepath.Join(dir, storage.CurrentEpoch))
-	member := err == nil && !r.Uncommitted
+	hasPeers := err == nil
+	member := hasPeers && !r.Uncommitted
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return reach{}, err
 	}
 	r.asked = time.Now()
 	srvr, err := r.Srvr()
+	r.current = r.asked
+	if hasPeers && (err != nil || srvr.Mode == "read-only") {
+		r.current = time.Time{}
+	}
 	if IsStopped(err) {
 		r.asked = time.Time{}
 	}

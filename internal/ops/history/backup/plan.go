@@ -27,6 +27,7 @@ type plan struct {
 	// For the manifest.
 	keepFor time.Duration
 	alive   time.Time
+	until   time.Time
 }
 
 func (r *run) plan(have end) (*plan, error) {
@@ -65,6 +66,7 @@ func (r *run) plan(have end) (*plan, error) {
 		return nil, cmp.Or(r.ctx.Err(), err)
 	}
 	p.alive = r.lastAlive(s, p.marks)
+	p.until = r.orLastWrite(r.current, s, p.marks)
 	if s.lineage.ID != "" {
 		p.marks[manifest.LineageMark] = s.lineage.ID
 	}
@@ -76,17 +78,22 @@ func (r *run) plan(have end) (*plan, error) {
 
 // lastAlive returns the manifest's Alive, for a backup that ends with these marks.
 func (r *run) lastAlive(s *survey, last marks) time.Time {
-	alive := r.asked
-	if alive.IsZero() {
-		alive = last.loggedAt()
-	}
-	if alive.IsZero() { // no log has the last transaction
-		alive = r.Written(s.snapshots[len(s.snapshots)-1].Path)
-	}
+	alive := r.orLastWrite(r.asked, s, last)
 	if r.Alive.After(alive) && !past.InFuture(r.Alive) {
 		return r.Alive
 	}
 	return alive
+}
+
+// orLastWrite returns t or, if that is zero, the time of the transaction with these marks.
+func (r *run) orLastWrite(t time.Time, s *survey, last marks) time.Time {
+	if t.IsZero() {
+		t = last.loggedAt()
+	}
+	if t.IsZero() { // no log has the last transaction
+		t = r.Written(s.snapshots[len(s.snapshots)-1].Path)
+	}
+	return t
 }
 
 // survey reads the server's files from the zxid first on, and returns the last committed zxid in them.

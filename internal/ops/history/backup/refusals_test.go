@@ -39,7 +39,7 @@ func TestRestoreToATimeAfterTheBackup(t *testing.T) {
 		"the run is dated in the future": {ran: 100 * 365 * 24 * time.Hour, at: time.Hour, warns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m.Time = last.Time.Add(c.ran)
+			m.Until = last.Time.Add(c.ran)
 			must(t, os.WriteFile(path, m.Encode(), private))
 			warned := false
 			files := &past.Files{DataDir: dir, Warn: func(string) { warned = true }}

@@ -15,7 +15,7 @@ func afterTheLogs(t *testing.T) { testutil.SkipTime(t, 50*365*day) }
 // misdate makes the last run of c look as if the clock had been ahead.
 func (r *rig) misdate(c *chain, ahead time.Duration) {
 	must(r.T, c.load(r.Context()))
-	c.Time = c.Time.Add(ahead)
+	c.Time, c.Until = c.Time.Add(ahead), c.Until.Add(ahead)
 	must(r.T, c.putManifest(r.Context(), c.Manifest))
 }
 

@@ -33,6 +33,7 @@ type Manifest struct {
 	Version int       `json:"version"`
 	Time    time.Time `json:"time"`            // of the last run that succeeded
 	Alive   time.Time `json:"alive,omitzero"`  // see LastAlive
+	Until   time.Time `json:"until,omitzero"`  // see Reached
 	After   *Zxid     `json:"after,omitempty"` // of an archive that needs an earlier one: where that ends
 	Last    Zxid      `json:"last"`
 	// Marks tell this history from others that have the zxid Last. They let a run continue the backup without its files.
@@ -49,6 +50,14 @@ func (m *Manifest) LastAlive() time.Time {
 		return m.Time
 	}
 	return m.Alive
+}
+
+// Reached returns the time before which the backup has every transaction. Time can be much later.
+func (m *Manifest) Reached() time.Time {
+	if m.Until.IsZero() {
+		return m.LastAlive()
+	}
+	return m.Until
 }
 
 // Base returns the oldest snapshot. m must have a file. Unpacked archives leave their files in any order.

@@ -31,9 +31,9 @@ func (f *Files) CheckRestorable(ctx context.Context, m Moment) error {
 	return l.checkNotEmpty(m)
 }
 
-// checkReached refuses a time after the last run of a backup. The server may have had any number of writes since.
+// checkReached refuses a time after the end of a backup. The server may have had any number of writes since.
 func (l *listing) checkReached(m Moment) error {
-	end := l.checked.Time
+	end := l.checked.Reached()
 	if m.kind != byTime || m.time.Sub(end) <= restoreSlack {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (l *listing) checkNotEmpty(m Moment) error {
 		cmp.Or(l.LogDir, l.DataDir), at.Zxid)
 }
 
-// ranAfter reports whether the files are a backup whose last run was at or after t, so that it has all until then.
+// ranAfter reports whether the files are a backup that has every transaction until t.
 func (f *Files) ranAfter(t time.Time) bool {
-	return f.checked.Manifest != nil && !f.checked.Time.Before(t) && !InFuture(f.checked.Time)
+	return f.checked.Manifest != nil && !f.checked.Reached().Before(t) && !InFuture(f.checked.Reached())
 }
