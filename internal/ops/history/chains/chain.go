@@ -89,7 +89,7 @@ func list(ctx context.Context, s store.Store) (all []*chain, top *chain, err err
 	if someEmpty {
 		err = top.checkFolders(ctx)
 	}
-	if first := top.chainAtTop(); first.hasData() || first.unfinished() {
+	if first := top.chainAtTop(); first.isChainBeside(finished(all)) {
 		first.beside = len(all) > 0
 		all = slices.Insert(all, 0, first)
 	}

@@ -26,6 +26,7 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 	if err != nil {
 		return err
 	}
+	t.warnOfStrays(r.warnf)
 	own := lineOf(t.lines, r.own)
 	others, err := r.ofOtherEnsembles(ctx, t, own)
 	if err != nil {
@@ -70,13 +71,16 @@ func (r *run) tidy(ctx context.Context, expire bool) error {
 // spareOld returns the expired chains that a run may remove, and an error if there are others. A period of minutes
 // beside chains that are days old was probably meant as months.
 func spareOld(expired []*chain, keepFor time.Duration) ([]*chain, error) {
-	isOld := func(c *chain) bool { return time.Since(c.ended()) > 24*time.Hour }
+	isOld := func(c *chain) bool {
+		ended := c.ended() // for a chain at the top that has lost its manifest
+		return time.Since(cmp.Or(c.begun, ended)) > 24*time.Hour
+	}
 	rest := slices.DeleteFunc(slices.Clone(expired), isOld)
 	if keepFor >= time.Hour || len(rest) == len(expired) {
 		return expired, nil
 	}
 	return rest, fmt.Errorf("--keep-for is less than an hour (m means minutes), so the chains that are older than "+
-		"a day are kept (%d of them): to delete them, run once with --keep-for 1h", len(expired)-len(rest))
+		"a day are kept (%d of them): to let them expire, use --keep-for 1h", len(expired)-len(rest))
 }
 
 // ofOtherEnsembles returns the histories that the server has not written. It leaves out those that its logs pass

@@ -63,7 +63,7 @@ func TestMinutesDeleteNoOldChains(t *testing.T) {
 		wantText(r.T, err, "--keep-for 1h")
 		_, err = r.try()
 		wantText(r.T, err, "--keep-for 1h")
-		r.wantChains("1 3 4")
+		r.wantChains("1 2 3 4")
 		r.opt.KeepFor = time.Hour
 		r.runAfter(0, "3 4")
 	})

@@ -6,6 +6,7 @@ import (
 	"context"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"paddock/internal/ops/history/backup"
@@ -43,6 +44,33 @@ func (c *chain) hasData() bool {
 		}
 	}
 	return false
+}
+
+// isChainBeside reports whether c, which is from chainAtTop, is a chain. Beside the chains in folders, a snapshot
+// or a log alone does not make it one: it would be a second history, and every restore would have to name one.
+func (c *chain) isChainBeside(folders []*chain) bool {
+	if c.unfinished() || len(folders) == 0 {
+		return c.unfinished() || c.hasData()
+	}
+	hasManifest := c.hasManifest() || slices.ContainsFunc(slices.Collect(maps.Keys(c.objects)), manifest.IsName)
+	return c.hasData() && (hasManifest || slices.ContainsFunc(folders, (*chain).refersToTop))
+}
+
+func (c *chain) refersToTop() bool {
+	named := slices.Concat(c.notes(follows), c.notes(historyNote), c.notes(continues), c.notes(replaces))
+	return slices.ContainsFunc(named, func(name string) bool { return strings.HasPrefix(name, topName) })
+}
+
+// warnOfStrays names the snapshots and logs at the top that belong to no chain.
+func (t *target) warnOfStrays(warnf func(format string, args ...any)) {
+	if len(t.all) == 0 || t.all[0].name == topName {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.top.objects)) {
+		if isData(name) {
+			warnf("%s belongs to no backup chain, and is ignored", t.top.store.Path(name))
+		}
+	}
 }
 
 // adoptTop gives a manifest to a directory whose only backup is at its top and has none. It returns the target then.

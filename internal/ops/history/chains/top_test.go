@@ -217,3 +217,43 @@ func TestCopyOfABucketWithOnlyLogsInPieces(t *testing.T) {
 		r.wantRestored("now", "0x30")
 	})
 }
+
+func TestMinutesSpareAPlainBackupThatWasJustExtended(t *testing.T) {
+	plain(t, func(r *rig, _ string) {
+		r.runAfter(0, "0")
+		r.opt.Unattended, r.opt.KeepFor = true, 6*time.Minute
+		r.runAfter(100*day, "0 1")
+		time.Sleep(7 * time.Minute)
+		_, err := r.try()
+		wantText(r.T, err, "m means minutes")
+		r.wantChains("0 1 2")
+	})
+}
+
+func TestStrayFileAtTheTopIsNoChain(t *testing.T) {
+	plain(t, func(r *rig, dir string) {
+		r.opt.Unattended = true
+		r.runAfter(0, "1")
+		stray := filepath.Join(dir, "log.1")
+		must(r.T, os.WriteFile(stray, []byte("the output of cron"), 0o600))
+		r.wantRestored("now", "0x20")
+		wantText(r.T, r.runAfter(0, "1").Warnings, stray)
+
+		var warnings []string
+		source := &Source{Name: dir, Warn: func(text string) { warnings = append(warnings, text) }}
+		if backups, err := source.Backups(r.Context()); err != nil || len(backups) != 1 {
+			r.Errorf("the chains are %v: %v", backups, err)
+		}
+		wantText(r.T, warnings, stray)
+	})
+}
+
+func TestTopThatLostItsManifestStaysAChain(t *testing.T) {
+	plain(t, func(r *rig, dir string) {
+		r.runAfter(0, "0")
+		r.opt.Unattended = true
+		r.runAfter(2*day, "0 1")
+		must(r.T, os.Remove(filepath.Join(dir, manifest.Name)))
+		r.wantChains("0 1")
+	})
+}
