@@ -48,6 +48,8 @@ type Options struct {
 	KeepFor time.Duration // how long old chains stay; 0 keeps all
 	Since   time.Time     // a full backup begins at the last snapshot written before it, or else at the oldest
 	Alive   time.Time     // the LastAlive of the server's previous run
+
+	source *manifest.Manifest // From sets it if the files are a backup themselves
 }
 
 // From makes files the source. It refuses a backup with a flaw, and a data directory that is known to lack its logs.
@@ -65,6 +67,7 @@ func (o *Options) From(ctx context.Context, files *past.Files) error {
 	if err != nil {
 		return err
 	}
+	o.source = report.Manifest
 	return report.Err()
 }
 

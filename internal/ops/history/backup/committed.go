@@ -53,6 +53,9 @@ func (r *run) ask(dir string) (reach, error) {
 	if hasPeers && (err != nil || srvr.Mode == "read-only") {
 		r.current = time.Time{}
 	}
+	if r.source != nil {
+		r.current = r.source.Reached()
+	}
 	if IsStopped(err) {
 		r.asked = time.Time{}
 	}

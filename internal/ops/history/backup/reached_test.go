@@ -59,3 +59,17 @@ func TestBackupReachesTheTimeOfTheResponse(t *testing.T) {
 		})
 	}
 }
+
+func TestCopyOfABackupReachesNoFurther(t *testing.T) {
+	testutil.VirtualTime(t, func(t *testing.T) {
+		testutil.SkipTime(t, 50*365*24*time.Hour) // past the recorded transactions
+		first, second, asked := t.TempDir(), t.TempDir(), time.Now()
+		backUp(t, ofDir(early(t)), first)
+		time.Sleep(time.Hour)
+		opt := ofDir(first)
+		must(t, opt.From(t.Context(), &past.Files{DataDir: first}))
+		backUp(t, opt, second)
+		wantReached(t, second, asked, true)
+		wantReached(t, second, asked.Add(30*time.Minute), false)
+	})
+}
