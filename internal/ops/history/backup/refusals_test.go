@@ -40,6 +40,7 @@ func TestRestoreToATimeAfterTheBackup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m.Until = last.Time.Add(c.ran)
+			m.Time = m.Until
 			must(t, os.WriteFile(path, m.Encode(), private))
 			warned := false
 			files := &past.Files{DataDir: dir, Warn: func(string) { warned = true }}

@@ -54,10 +54,14 @@ func (m *Manifest) LastAlive() time.Time {
 
 // Reached returns the time before which the backup has every transaction. Time can be much later.
 func (m *Manifest) Reached() time.Time {
-	if m.Until.IsZero() {
-		return m.LastAlive()
+	reached := m.Until
+	if reached.IsZero() {
+		reached = m.LastAlive()
 	}
-	return m.Until
+	if reached.After(m.Time) { // a clock was wrong, and the earlier time is the safe one
+		return m.Time
+	}
+	return reached
 }
 
 // Base returns the oldest snapshot. m must have a file. Unpacked archives leave their files in any order.

@@ -57,3 +57,20 @@ func TestLargeManifestIsNotRead(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
+
+func TestReachedIsNotAfterTheRun(t *testing.T) {
+	ran := time.Unix(1000, 0)
+	for name, tc := range map[string]struct {
+		m    Manifest
+		want time.Time
+	}{
+		"until":           {Manifest{Time: ran, Until: ran.Add(-time.Minute)}, ran.Add(-time.Minute)},
+		"a later until":   {Manifest{Time: ran, Until: ran.Add(time.Hour)}, ran},
+		"a later alive":   {Manifest{Time: ran, Alive: ran.Add(time.Hour)}, ran},
+		"neither of them": {Manifest{Time: ran}, ran},
+	} {
+		if got := tc.m.Reached(); !got.Equal(tc.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tc.want)
+		}
+	}
+}
