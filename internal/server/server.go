@@ -333,6 +333,10 @@ func (s *Server) Health() ensemble.Health {
 	return s.driver.Health()
 }
 
+// AwaitStartSnapshot waits until a standalone server has written the files of its start. A test that copies or lists
+// its directories would otherwise race with that.
+func (s *Server) AwaitStartSnapshot() { s.snapshotter.AwaitStart() }
+
 // Repairs describes the server's repairs of its data files.
 func (s *Server) Repairs() storage.RepairStatus { return s.snapshotter.RepairStatus() }
 

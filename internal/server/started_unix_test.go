@@ -46,7 +46,7 @@ func newSite(t *testing.T, logDir bool) *site {
 // run starts the server, creates znodes and stops it. Without paths, it logs nothing.
 func (s *site) run(paths ...string) {
 	s.c.t.Helper()
-	s.c.must(s.Start())
+	s.c.must(s.Launch()) // the writes race with the snapshot
 	s.write(paths...)
 	s.c.must(s.Stop())
 }
@@ -421,7 +421,7 @@ func TestStartSnapshotBesideLargeWrites(t *testing.T) {
 		s := newSite(t, false)
 		s.run("/a")
 		disk := holdSnapshots(t, s.Server)
-		s.c.must(s.Start())
+		s.c.must(s.Launch())
 		client := servertest.Connect(t, s.Addr())
 		for range 20 {
 			_, err := client.Set(t.Context(), "/a", make([]byte, 1_000_000), -1)

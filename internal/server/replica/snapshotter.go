@@ -55,8 +55,9 @@ type Snapshotter struct {
 	stop chan struct{}
 	wg   sync.WaitGroup
 
-	loaded  proto.Zxid // of the tree that the server has read from its files
-	serving sync.Once  // see Serving
+	loaded   proto.Zxid     // of the tree that the server has read from its files
+	serving  sync.Once      // see Serving
+	starting sync.WaitGroup // see AwaitStart
 	// keptOldDate says that the start has neither written a snapshot nor given the newest one a new time. If that
 	// file is old, a cleanup job may delete it, so the first write makes a snapshot due.
 	keptOldDate atomic.Bool
@@ -203,6 +204,7 @@ func (s *Snapshotter) patience(d time.Duration) time.Duration {
 func (s *Snapshotter) Close() {
 	s.hurry.Add(1)
 	close(s.stop)
+	s.AwaitStart()
 	s.wg.Wait()
 	s.checkFiles(true)
 }

@@ -40,7 +40,7 @@ func (s *Snapshotter) Serving(inDoubt func() bool) {
 		v.Close()
 		start := &startSnapshot{Snapshotter: s, exact: s.tree.ExactSnapshot(), size: size, inDoubt: inDoubt}
 		start.exact.MaxRetained = max(minRetained, size/8)
-		s.wg.Go(func() {
+		s.starting.Go(func() {
 			if err := start.run(); err != nil {
 				s.opt.Logger.Warn("failed to record the start in the data directories", "err", err)
 			}
@@ -48,6 +48,9 @@ func (s *Snapshotter) Serving(inDoubt func() bool) {
 		})
 	})
 }
+
+// AwaitStart waits for the work that an earlier call of Serving has begun.
+func (s *Snapshotter) AwaitStart() { s.starting.Wait() }
 
 // run records the start, and writes the snapshot unless it is needless or could do harm.
 func (s *startSnapshot) run() (err error) {

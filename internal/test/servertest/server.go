@@ -107,13 +107,19 @@ func (s *Server) cleanUp() {
 func (s *Server) Start() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.launch(); err != nil || s.child == nil || s.ensemble != nil {
+	if err := s.launch(); err != nil || s.ensemble != nil {
 		return err
 	}
-	return s.child.AwaitServing(loopback(s.port))
+	if s.child != nil {
+		return s.child.AwaitServing(loopback(s.port))
+	}
+	if s.OnDisk && !s.local.Config().Distributed() {
+		s.local.AwaitStartSnapshot()
+	}
+	return nil
 }
 
-// Launch is Start without the wait for a child process.
+// Launch is Start without the wait for a child process, or for the snapshot of a start.
 func (s *Server) Launch() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
