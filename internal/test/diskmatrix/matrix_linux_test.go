@@ -65,7 +65,7 @@ var accidents = map[string]accident{
 	"all snapshots deleted": {running: "rm data/version-2/snapshot.*"},
 	"all files deleted":     {running: "rm -f data/version-2/*"},
 	"version-2 deleted":     {running: "delete data/version-2"},
-	"job keeps three logs":  {restarts: 3, running: "ls -t data/version-2/log.* | tail -n +4 | xargs rm"},
+	"job keeps three logs":  {harmless: true, restarts: 3, running: "ls -t data/version-2/log.* | tail -n +4 | xargs rm"},
 	"log directory emptied": {logDir: true, running: "delete log/version-2"},
 
 	"symlink switched to a copy": {setup: symlink, running: "copy first second; ln -sfn second data"},

@@ -113,7 +113,7 @@ func (s *Server) Start() error {
 	if s.child != nil {
 		return s.child.AwaitServing(loopback(s.port))
 	}
-	if s.OnDisk && !s.local.Config().Distributed() {
+	if !s.inMemory && !s.local.Config().Distributed() {
 		s.local.AwaitStartSnapshot()
 	}
 	return nil
