@@ -86,7 +86,10 @@ func (s *Setup) endsWithContainer(dir string) bool {
 // losesLogs reports whether the next container would get the volume of dataDir, but not logDir.
 func (s *Setup) losesLogs(dataDir, logDir string) bool {
 	onLastingVolume := s.mountOf(dataDir).isVolume() && !s.endsWithContainer(dataDir) && !s.IsTemporary(dataDir)
-	return onLastingVolume && s.endsWithContainer(datadir.Files(logDir))
+	if _, err := os.Stat(s.root + datadir.Files(logDir)); err == nil { // it may be a volume of its own
+		logDir = datadir.Files(logDir)
+	}
+	return onLastingVolume && s.endsWithContainer(logDir)
 }
 
 // warnOfAnonymousVolumes adds a warning if the next container of a Compose service would not get one of dirs.
