@@ -68,13 +68,25 @@ func (n *Notes) DropStaleDigestNote(last proto.Zxid, currentEpoch int64) error {
 
 // NoteRestore records that the snapshot of z has replaced the history that ends at last. No log records
 // the restore of a single server, so the gap would look like a lost log. A copy of version-2/* lacks the
-// note. That costs only a warning of the doctor.
+// note. The doctor then warns of the gap, and a backup tells the snapshot from others only by its tree.
 func (n *Notes) NoteRestore(last, z proto.Zxid) error {
 	text, err := vfs.ReadFile(n.fs, n.path(restoresName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return n.SaveMarker(restoresName, fmt.Appendln(text, last, z), n.replace)
+}
+
+// Restores returns the zxids that NoteRestore has recorded.
+func (n *Notes) Restores() (zxids []proto.Zxid) {
+	text, _ := vfs.ReadFile(n.fs, n.path(restoresName)) // without the note, no restore is known
+	for line := range strings.Lines(string(text)) {
+		var last, z proto.Zxid
+		if _, err := fmt.Sscan(line, &last, &z); err == nil {
+			zxids = append(zxids, z)
+		}
+	}
+	return zxids
 }
 
 // RestoredBetween reports whether restores took all zxids between two transactions.

@@ -173,7 +173,7 @@ func (m marks) readSnapshot(s *survey, z proto.Zxid) error {
 		return err
 	}
 	m["znodes"] = fmt.Sprint(facts.Sum)
-	if z == s.restored && z != 0 && m["transactions"] == "" {
+	if s.isRestoredAt(z) && z != 0 && m["transactions"] == "" {
 		// Members get the snapshot at different times, but share the lineage that it begins.
 		written := strconv.FormatInt(s.written(s.snapshots[i].Path).UnixMilli(), 10)
 		m["restore"] = cmp.Or(s.lineage.ID, written)

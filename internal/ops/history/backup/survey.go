@@ -24,7 +24,7 @@ type survey struct {
 	parts     []part         // ascending
 	hasLogs   bool
 	lineage   evidence.Lineage
-	restored  proto.Zxid                  // see provenance.RestoreOfFiles
+	restored  []proto.Zxid                // see provenance.RestoresOfFiles
 	written   func(path string) time.Time // needed if restored is set
 }
 
@@ -33,7 +33,7 @@ func (r *run) surveyOfServer(src *storage.Source) *survey {
 	return &survey{
 		fs:       r.pace,
 		lineage:  provenance.LineageOfFiles(src),
-		restored: provenance.RestoreOfFiles(src),
+		restored: provenance.RestoresOfFiles(src),
 		written:  r.Written,
 	}
 }
@@ -124,10 +124,11 @@ func (s *survey) leadingTo(z proto.Zxid) (parts []part, after proto.Zxid) {
 	return parts, z
 }
 
-// isRestoredAt reports whether the snapshot z is that of an offline restore. A log that leads to it has the replaced
+// isRestoredAt reports whether the snapshot z is that of a restore. A log that leads to it has the replaced
 // data. The lineage file alone does not tell, since it outlives a removal of version-2/*.
 func (s *survey) isRestoredAt(z proto.Zxid) bool {
-	return z == s.restored && slices.ContainsFunc(s.snapshots, func(f storage.File) bool { return f.Zxid == z })
+	hasSnapshot := slices.ContainsFunc(s.snapshots, func(f storage.File) bool { return f.Zxid == z })
+	return hasSnapshot && slices.Contains(s.restored, z)
 }
 
 // hasLogged reports whether the server got from one snapshot to the next by writes. A restore names its snapshot

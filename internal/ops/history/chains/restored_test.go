@@ -29,6 +29,19 @@ func TestOriginalDoesNotExtendTheChainOfAnIdleCopy(t *testing.T) {
 	})
 }
 
+func TestOriginalDoesNotExtendTheChainOfACopyThatWasRestoredOnline(t *testing.T) {
+	withServers(t, func(r *rig) {
+		original := r.write(r.TempDir(), "/shop")
+		r.backUp(original, 0, "1", 0)
+		staging := r.startIn(r.TempDir())
+		r.restoreInto(staging, "")
+		r.backUp(staging.DataDir, 0, "1 2", 0)
+		r.backUp(r.write(original, "/shop/a"), 0, "1 2", 1)
+		r.wantZnodes("1", "now", "/shop /shop/a")
+		r.wantZnodes("2", "now", "/shop")
+	})
+}
+
 func TestCopyDoesNotExtendAChainThatEndsInANewSession(t *testing.T) {
 	withServers(t, func(r *rig) {
 		original := r.write(r.TempDir(), "/shop")

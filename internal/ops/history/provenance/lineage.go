@@ -50,13 +50,14 @@ func LineageOfFiles(src *storage.Source) evidence.Lineage {
 	return lineageOf(dir.File)
 }
 
-// RestoreOfFiles returns the zxid of the snapshot with which an offline restore began the data, or 0.
-func RestoreOfFiles(src *storage.Source) proto.Zxid {
-	dir, _ := src.Notes().ReadLineage()
-	if dir.File == nil || dir.File.Origin.Kind != lineage.Restored {
-		return 0
+// RestoresOfFiles returns the zxids of the snapshots that an offline restore has written, or an online restore of a
+// standalone server.
+func RestoresOfFiles(src *storage.Source) []proto.Zxid {
+	zxids := src.Notes().Restores()
+	if dir, _ := src.Notes().ReadLineage(); dir.File != nil && dir.File.Origin.Kind == lineage.Restored {
+		zxids = append(zxids, dir.File.Origin.Zxid)
 	}
-	return dir.File.Origin.Zxid
+	return zxids
 }
 
 // LineageOfBackup returns the lineage of the member that the last run has copied. m may be nil.
