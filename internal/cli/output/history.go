@@ -13,8 +13,8 @@ import (
 // Change prints a line of paddock history.
 func (r *Records) Change(c past.Change, by past.Author) error {
 	fields := []any{"time", past.Stamp(c.Time.UnixMilli()), "zxid", c.Zxid.String(), "op", c.Op, "path", c.Path}
-	for _, f := range [][2]string{{"cause", c.Cause()}, {"user", by.User}, {"address", by.Address},
-		{"login", by.Caller.Login}, {"loginAddress", by.Caller.Address}} {
+	for _, f := range [][2]string{{"cause", c.Cause()}, {"endedBy", c.EndedBy()}, {"user", by.User},
+		{"address", by.Address}, {"login", by.Caller.Login}, {"loginAddress", by.Caller.Address}} {
 		if f[1] != "" {
 			fields = append(fields, f[0], f[1])
 		}

@@ -51,6 +51,9 @@ type Session struct {
 	// Refused says why a limit of this server last closed a connection of the session.
 	Refused atomic.Value
 
+	contact atomic.Pointer[any] // see Contact
+	server  atomic.Int64        // see Server; the complement of its id, so that 0 means none
+
 	host       string   // see SetHost; guarded by tracker.mu
 	prev, next *Session // in the bucket's ring; guarded by tracker.mu
 }

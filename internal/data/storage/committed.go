@@ -83,7 +83,7 @@ func (s *discardScan) add(e Entry) error {
 	if s.epochStart.Zxid == 0 || s.epochStart.Zxid.Epoch() != t.Zxid.Epoch() {
 		s.epochStart = t
 	}
-	fromClient := t.Cxid != 0
+	fromClient := t.Cxid != 0 && t.Cxid != proto.XidEnded
 	s.Committed = (fromClient && s.opened[t.Session]) || t.Time-s.epochStart.Time > s.by.Within.Milliseconds()
 
 	first, hasWritten := s.firstWrite[t.Session]

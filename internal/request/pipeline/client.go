@@ -25,7 +25,7 @@ import (
 // Each method also closes the link, once the queued responses are written.
 //
 //	queued requests              method             sets            caller
-//	run and get responses        Disconnect         nothing         anyone, for an operator
+//	run and get responses        Disconnect         disconnected    anyone, for an operator
 //	                             Reader.disconnect  gone            the reader, to reject a request
 //	                             revoke             revoked         anyone, if the session has ended or moved
 //	                             evict              revoked         anyone, for a connection limit
@@ -58,6 +58,10 @@ type Client struct {
 	// See "Ending a connection" above.
 	revoked  atomic.Bool // its writes are no longer submitted
 	detached atomic.Bool // responses are no longer built; the socket may still be open
+
+	// For the line of an expiry.
+	heard        atomic.Int64 // when the session was last renewed, as a time.Duration
+	disconnected atomic.Bool  // Disconnect was called
 
 	usesKeeperOps atomic.Bool // it has discovered or used Keeper's operations
 
@@ -149,6 +153,9 @@ func (c *Client) RecordProgress() {
 // wait, during which the session was renewed.
 func (c *Client) touch(at time.Duration) {
 	c.session.Prolong(at.Milliseconds(), c.timeoutMs)
+	if int64(at) > c.heard.Load() {
+		c.heard.Store(int64(at))
+	}
 	if !c.lease.touched.Load() {
 		c.lease.touched.Store(true)
 	}
@@ -169,6 +176,9 @@ func (c *Client) abort(why string) {
 }
 
 // Disconnect closes the connection. The session stays.
-func (c *Client) Disconnect() { c.link.Hangup("") }
+func (c *Client) Disconnect() {
+	c.disconnected.Store(true)
+	c.link.Hangup("")
+}
 
 const whyMoved = "its session has moved to another server"

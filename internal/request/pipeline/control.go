@@ -22,10 +22,9 @@ func (p *Pipeline) End(id int64) {
 		return
 	}
 	if l, ok := p.role().(*leader); ok && s.SetClosing() {
-		l.proposeOwn(proto.OpCloseSession, id, "")
+		l.proposeWithoutClient([]*queuedRequest{newEnd(id)}, nil)
 	}
-	// The leader accepts a closeSession from any learner. With cxid 0, as for an expiry, it matches no client's
-	// request.
-	p.asLearner(func(l *learner) { l.up.Forward(id, 0, proto.OpCloseSession, nil, nil) })
+	// The leader accepts a closeSession from any learner. With this cxid, it matches no client's request.
+	p.asLearner(func(l *learner) { l.up.Forward(id, proto.XidEnded, proto.OpCloseSession, nil, nil) })
 	p.role().flush()
 }

@@ -85,6 +85,8 @@ func (p *Pipeline) RevalidateRemote(from, session int64, timeoutMs int32) (valid
 	s.Touch(p.now().Milliseconds(), max(0, timeoutMs))
 	old := s.Owner()
 	s.SetOwner(member(from))
+	s.HeardOn(from)
+	s.SetContact(nil)
 	if c, ok := old.(*Client); ok {
 		c.revoke()
 	}
@@ -98,6 +100,7 @@ func (p *Pipeline) TouchRemote(from int64, touches []Touch) {
 	for _, t := range touches {
 		if s := p.sessions.Get(t.Session); s != nil && !s.Local() {
 			s.Prolong(now, max(0, t.TimeoutMs))
+			s.HeardOn(from)
 		}
 	}
 }

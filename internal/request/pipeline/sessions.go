@@ -7,7 +7,6 @@ import (
 
 	"paddock/internal/data/session"
 	"paddock/internal/observe/usage"
-	"paddock/proto"
 )
 
 // endSession removes a session that has ended, and disconnects its client.
@@ -34,8 +33,13 @@ func (c *Client) recordIfTimedOut(s *session.Session) {
 // expired counts and logs the expiry of a session. A local session, which needs no transaction, is also removed.
 func (p *Pipeline) expired(s *session.Session) {
 	p.counts.Expired.Add(1)
-	p.opt.Logger.Info("session expired", "session", proto.SessionID(s.ID()),
-		"timeout", time.Duration(s.Timeout())*time.Millisecond)
+	if p.mayLogExpiry() {
+		last := p.lastContact(s)
+		v := p.tree.View(0)
+		fields := p.describeExpiry(v, s, last)
+		v.Close()
+		p.opt.Logger.Info("session expired", fields...)
+	}
 	if s.Ended() {
 		p.endSession(s)
 	}
@@ -69,7 +73,12 @@ func (p *Pipeline) resetSessions(start time.Duration) {
 		if m, ok := s.Owner().(member); ok {
 			s.Release(m)
 		}
+		s.ForgetServer()
+		if last, ok := s.Contact().(*contact); ok && p.hasOutlived(last) {
+			s.SetContact(nil)
+		}
 	})
+	p.termStart.Store(int64(now))
 	for _, c := range p.clients.all() {
 		c.session.Touch(now.Milliseconds(), c.timeoutMs) // may be shorter than the timeout in the tree
 		c.lease.touched.Store(true)

@@ -92,7 +92,7 @@ func (n *node) relayRequests(up *upstream, list []zab.Forwarded) {
 		pass := func() { up.ask(f.Link, *p) }
 		if p.Type == proto.PacketRevalidate {
 			n.opt.Pipeline.RelayRevalidate(f.Sid, sessionOf(p), pass)
-		} else if opOf(p) == proto.OpCloseSession && cxidOf(p) == 0 { // pipeline.End, for a session of any server
+		} else if opOf(p) == proto.OpCloseSession && cxidOf(p) <= 0 { // pipeline.End, for a session of any server
 			pass()
 		} else if n.opt.Pipeline.Relay(f.Sid, sessionOf(p), opOf(p), pass) {
 			// The request came too late, but the observer needs a transaction for it: an

@@ -22,6 +22,7 @@ type Change struct {
 	Session       int64        // 0 if the server removed a container or a TTL znode
 	SessionStart  time.Time    // zero if it is before the logs that were read
 	Txn           proto.OpCode // the type of the transaction, such as a multi or the end of a session
+	Cxid          int32
 }
 
 // causes names the transactions that are more than a client's request for this one change.
@@ -34,6 +35,19 @@ var causes = map[proto.OpCode]string{
 
 // Cause names the kind of transaction, or is "" for a request for this one change.
 func (c Change) Cause() string { return causes[c.Txn] }
+
+// EndedBy says why a session has ended: "expiry", "client" or "operator". It is "" for any other transaction.
+func (c Change) EndedBy() string {
+	switch {
+	case c.Txn != proto.OpCloseSession:
+		return ""
+	case c.Cxid == 0:
+		return "expiry"
+	case c.Cxid == proto.XidEnded:
+		return "operator"
+	}
+	return "client"
+}
 
 // A Gap lies between two Points whose changes the logs do not have. After is zero at the
 // beginning of the files.
@@ -193,7 +207,7 @@ func (s *search) report(st step, changes []Change) error {
 // appendChanges appends the changes that t names.
 func appendChanges(list []Change, t *proto.Txn) []Change {
 	for c := range change.All(t) {
-		list = append(list, Change{Point: pointOf(t), Change: c, Session: t.Session, Txn: t.Type})
+		list = append(list, Change{Point: pointOf(t), Change: c, Session: t.Session, Txn: t.Type, Cxid: t.Cxid})
 	}
 	return list
 }

@@ -69,6 +69,8 @@ type historyEntry struct {
 	Label string `json:"label"`
 	Size  int    `json:"size"`
 	Cause string `json:"cause,omitempty"`
+	// EndedBy is set if the cause is the end of a session.
+	EndedBy string `json:"endedBy,omitempty"`
 	author
 }
 
@@ -142,7 +144,8 @@ func listHistory(r request, root string) error {
 	for _, e := range found.Entries {
 		entry := historyEntry{
 			point: pointOf(e.Point), Op: string(e.Op), Path: e.Path, Label: value.Label(path.Base(e.Path)), Size: e.Size, Cause: e.Cause(),
-			author: authorOf(e.Session, e.Author),
+			EndedBy: e.EndedBy(),
+			author:  authorOf(e.Session, e.Author),
 		}
 		page.Changes = append(page.Changes, entry)
 	}

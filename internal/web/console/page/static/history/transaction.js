@@ -18,7 +18,12 @@ import { undoACL, undoTransaction } from './undo.js';
 /** @import { Change } from './change.js' */
 /** @import { Listing } from './page.js' */
 
-const causes = { multi: '', sessionEnd: 'with its session', cleanup: 'by the server', reconfig: 'by a reconfig' };
+const causes = { multi: '', sessionEnd: '', cleanup: 'by the server', reconfig: 'by a reconfig' };
+const endings = {
+  expiry: 'when its session expired',
+  client: 'when its client closed the session',
+  operator: 'when an operator ended its session',
+};
 
 /** How many znodes an opened row lists at first. */
 const firstListed = 20;
@@ -35,7 +40,8 @@ export function transactionRow(listing, first, steps) {
   const atRoot = changes.find(({ path }) => path === root);
   const oneKind = changes.every(({ op }) => op === one.op);
   const extent = changes.length > 1 && (oneKind && atRoot ? `and ${count(changes.length - 1)} below` : countsOf(changes));
-  const remark = [extent, first.cause && causes[first.cause]].filter(Boolean).join(', ');
+  const cause = first.endedBy ? endings[first.endedBy] : first.cause && causes[first.cause];
+  const remark = [extent, cause].filter(Boolean).join(', ');
 
   const summary = [
     h('time', { class: 'muted', datetime: first.time }, dateTime(first.time)),
