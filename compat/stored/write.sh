@@ -154,6 +154,24 @@ write_restore_mark() {
 }
 
 # A repair leaves .paddock.repaired, and here a gap between two logs.
+write_ended_sessions() {
+	mkdir "$work/ended"
+	cd "$work/ended"
+	serve one --port "${Z#*:}" --data-dir data --set admin.serverPort=31471 --set admin.control.enabled=true \
+		--set tickTime=100
+	wait_for serves
+	cli create -e /client
+	exec 8> >(cli)
+	echo 'create -e /operator' >&8
+	wait_for cli stat /operator
+	paddock admin end-session "$(cli stat /operator | sed -n 's/^ephemeralOwner = //p')" --admin 127.0.0.1:31471
+	exec 8>&-
+	(echo 'create -e /expiry' && sleep 3) | timeout --signal=KILL 1 paddock cli -server "$Z" || true
+	sleep 3
+	stop one
+	store ended data/version-2
+}
+
 write_repaired() {
 	mkdir "$work/repaired"
 	cd "$work/repaired"
