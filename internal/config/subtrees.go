@@ -19,8 +19,8 @@ var (
 	strayQuote     = regexp.MustCompile("(^|/)[\"'`]|[\"'`](/|$)")
 )
 
-// checkSubtrees refuses a value of acl.subtrees that would not protect what it seems to.
-func checkSubtrees(value string) string {
+// CheckSubtrees refuses a value of acl.subtrees that would not protect what it seems to.
+func CheckSubtrees(value string) string {
 	for _, pattern := range quorum.SplitList(value) {
 		if reason := checkSubtree(pattern); reason != "" {
 			return reason

@@ -253,7 +253,7 @@ func standaloneTable() []section {
 		{title: "Authentication and permissions", rows: []row{
 			{key: "skipACL", kind: yesNo, def: "no", bind: func(c *Config) any { return &c.SkipACL },
 				doc: "`yes` turns all permission checks off."},
-			{key: "acl.subtrees", protects: AnyValue, live: true, kind: list, check: checkSubtrees,
+			{key: "acl.subtrees", protects: AnyValue, live: true, kind: list, check: CheckSubtrees,
 				bind: func(c *Config) any { return &c.ACLSubtrees },
 				doc: "paddock only. Znodes whose ACL [also applies to everything below them]" +
 					"(../security/isolation.md), such as `/shop,/teams/*`. Use the same value on all members."},

@@ -32,6 +32,7 @@ options:
 	-waitforconnection             wait up to -timeout for a connection
 	-stop-on-error                 stop at the first failed line of FILE
 	--json                         print each result as a JSON line; may follow CMD
+	-acl-subtrees LIST|none        the servers' acl.subtrees; needed only if a message asks for it
 	-client-configuration FILE     zkCli's properties, as in CLIENT_JVMFLAGS [PADDOCK_CLIENT_CONFIGURATION]
 
 TLS (a key store or trust store is PEM, PKCS#12 or JKS, and implies -tls):

@@ -27,7 +27,7 @@ func (s *shell) warnOfOtherSessions(ctx context.Context, path string, list []zk.
 	if recursive { // a descendant may be open, whatever the ACL of path
 		old, reading = zk.OpenACL, subtree.Reading{}
 	}
-	if acl.PermsOfWorld(old)&^acl.PermsOfWorld(list)&^zk.PermAdmin == 0 {
+	if acl.PermsOfEveryone(old)&^acl.PermsOfEveryone(list)&^zk.PermAdmin == 0 {
 		return
 	}
 	var owned subtree.Some

@@ -60,10 +60,11 @@ func (s *shell) checkACL(ctx context.Context, path string, list []zk.ACL, needs 
 	return check.confirm(ctx)
 }
 
+// attended reports whether the shell may ask. A script must not stop at a question, even if it was started on a terminal.
+func (s *shell) attended() bool { return (s.interactive || s.typed) && s.err.terminal }
+
 func (s *shell) newACLCheck(needs int32) *aclCheck {
-	// A script must not stop at a question, even if it was started on a terminal.
-	attended := (s.interactive || s.typed) && s.err.terminal
-	if !attended {
+	if !s.attended() {
 		needs = 0
 	}
 	return &aclCheck{s: s, needs: needs, rights: subtree.KnownRights(s.login.As(s.added...).Digests())}
@@ -103,9 +104,8 @@ func (c *aclCheck) identify(ctx context.Context) {
 	if err := c.s.connect(ctx); err != nil { // multi checks its ACLs before it connects
 		return
 	}
-	plan := subtree.Plan{Client: c.s.c, Rights: subtree.Rights{Digests: c.rights.Digests}}
-	if plan.Identify(ctx) == nil {
-		c.rights = plan.Rights
+	if site := c.s.site(); site.Identify(ctx) == nil {
+		c.rights = site.Rights
 	}
 }
 

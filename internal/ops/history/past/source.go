@@ -19,6 +19,7 @@ import (
 	"paddock/internal/container/image"
 	"paddock/internal/data/datadir"
 	"paddock/internal/ops/history/manifest"
+	"paddock/internal/ops/znodes/aclsubtrees"
 	"paddock/internal/sys/vfs"
 )
 
@@ -125,6 +126,11 @@ func hasSiblings(name string) bool {
 
 // Note returns what a paddock server has noted in the data directory. See datadir.ReadServerNote.
 func (f *Files) Note() (note datadir.ServerNote, here bool) { return datadir.ReadServerNote(f.home()) }
+
+// List returns the acl.subtrees of the server that wrote the files, unless flag replaces it.
+func (f *Files) List(ctx context.Context, flag aclsubtrees.Flag) aclsubtrees.List {
+	return aclsubtrees.Find(ctx, aclsubtrees.Sources{Flag: flag, Config: f.Config})
+}
 
 // home returns the directory that has version-2.
 func (f *Files) home() string {

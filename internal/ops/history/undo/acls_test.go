@@ -79,7 +79,7 @@ func TestUndoOfAnACLAndAValue(t *testing.T) {
 		s.do(setACL(s.root, own(zk.PermAll)), set(s.root, "wrong"))
 		target, err := Find(s.ctx, s.files(), q, Kinds{Values: true, ACLs: true})
 		s.must(err)
-		_, err = NewPlan(s.ctx, s.connect(""), target, Options{})
+		_, err = NewPlan(s.ctx, s.session(s.connect("")), target, Options{})
 		s.expectError(err, "log in as")
 
 		s.apply(target, Options{}, warnReopened+": "+s.root)

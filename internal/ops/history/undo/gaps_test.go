@@ -97,7 +97,7 @@ func TestPlanStopsBeforeMemoryEnds(t *testing.T) {
 		s.do(zk.DeleteOp(s.root, 0))
 		target := s.deleted(s.root, since)
 		*target.memory = memlimit.Guard{Available: func() int64 { return 0 }}
-		_, err := NewPlan(s.ctx, s.c, target, Options{})
+		_, err := NewPlan(s.ctx, s.session(s.c), target, Options{})
 		s.expectError(err, "too little memory")
 	})
 }

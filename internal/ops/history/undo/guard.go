@@ -18,11 +18,11 @@ import (
 
 // While a counter takes several transactions to rise, other clients would get old numbers. They
 // may have the same login as the command. So only a key may create children meanwhile. That is a
-// digest identity whose password comes from Options.Digests, so that a later run has it too.
+// digest identity whose password comes from the session's first digest login, so that a later run has it too.
 const keyUser = "paddock-undo:"
 
 func (p *Plan) key() []byte {
-	return fmt.Appendf(nil, "%s%x", keyUser, sha256.Sum256([]byte(p.opt.Digests[0])))
+	return fmt.Appendf(nil, "%s%x", keyUser, sha256.Sum256([]byte(p.Rights.Digests[0])))
 }
 
 func isKey(a zk.ACL) bool { return a.Scheme == "digest" && strings.HasPrefix(a.ID, keyUser) }
@@ -58,7 +58,7 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 	switch {
 	case !p.Rights.LoggedIn():
 		return refuse("", "")
-	case len(p.opt.Digests) > 0:
+	case len(p.Rights.Digests) > 0:
 		longest := slices.MaxFunc(acl.DigestHashes(p.key()), func(a, b string) int { return len(a) - len(b) }) // see addKey
 		key := zk.ACL{Perms: zk.PermAll, Scheme: "digest", ID: keyUser + longest}
 		w.BeginWith(append(noCreate(w.ACL), key), zk.PermAll&^zk.PermCreate)
@@ -82,7 +82,7 @@ func (p *Plan) othersMayCreate(list []zk.ACL) bool {
 // returns the server's algorithm for the hash. With a wrong one the probe fails, and the next is tried.
 func (p *Plan) addKey(ctx context.Context) error {
 	guarded := slices.DeleteFunc(slices.Clone(p.Writes), func(w *subtree.Write) bool { return !hasKey(w) })
-	if len(p.opt.Digests) == 0 || len(guarded) == 0 {
+	if len(p.Rights.Digests) == 0 || len(guarded) == 0 {
 		return nil
 	}
 	hashes := acl.DigestHashes(p.key())
@@ -120,11 +120,17 @@ func extends(list, base []zk.ACL) bool {
 	return len(list) > len(base) && slices.Equal(list[:len(base)], base)
 }
 
-// unfinished reports whether have is what an earlier run made of want for the time of its writes.
+// unfinished reports whether have is what an earlier run made of want for the time of its writes: want, perhaps
+// without the permission to create or without some readers, and then entries for the session.
 func (p *Plan) unfinished(want, have []zk.ACL) bool {
-	if !extends(have, want) {
-		want = noCreate(want)
+	sameButRead := func(w, h zk.ACL) bool {
+		w.Perms &^= zk.PermRead &^ h.Perms
+		return w == h
 	}
 	foreign := func(a zk.ACL) bool { return a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a) }
-	return extends(have, want) && !slices.ContainsFunc(have[len(want):], foreign)
+	begins := func(base []zk.ACL) bool {
+		return len(have) > len(base) && slices.EqualFunc(base, have[:len(base)], sameButRead) &&
+			!slices.ContainsFunc(have[len(base):], foreign)
+	}
+	return begins(want) || begins(noCreate(want))
 }

@@ -21,7 +21,7 @@ func TestUndoOfAListedZnode(t *testing.T) {
 			before, since := s.read("/shop"), s.now()
 			s.must(s.c.DeleteAll(s.ctx, "/shop"))
 
-			p, err := NewPlan(s.ctx, s.connect("ops:pw"), s.deleted("/shop", since), Options{Digests: []string{"ops:pw"}})
+			p, err := NewPlan(s.ctx, s.session(s.connect("ops:pw")), s.deleted("/shop", since), Options{Digests: []string{"ops:pw"}})
 			s.must(err)
 			s.must(p.Apply(s.ctx))
 			after := s.read("/shop")
@@ -41,7 +41,7 @@ func TestUndoBelowAListedZnodeThatRefusesTheSession(t *testing.T) {
 		s.do(zk.CreateOp("/shop", nil, own(zk.PermAll), 0), create("/shop/a", ""))
 		since := s.now()
 		s.do(remove("/shop/a"))
-		_, err := NewPlan(s.ctx, s.connect("ops:pw"), s.deleted("/shop", since), Options{})
+		_, err := NewPlan(s.ctx, s.session(s.connect("ops:pw")), s.deleted("/shop", since), Options{})
 		if !errors.Is(err, zk.ErrNoAuth) {
 			t.Errorf("got %v, want a refusal", err)
 		}

@@ -97,7 +97,7 @@ func (w *witness) finish(target func() *Target) {
 			}
 		}
 	}}))
-	p, err := NewPlan(ctx, c, target(), opt)
+	p, err := NewPlan(ctx, s.session(c), target(), opt)
 	w.must(err)
 	w.noteGuards(p)
 	left.Store(int64(w.rng.IntN(p.Transactions() + 1)))

@@ -8,8 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/test/testnet"
 	"paddock/proto"
@@ -24,6 +27,7 @@ type site struct {
 	ctx             context.Context
 	addr, dir, root string
 	c               *zk.Client
+	digests         []string // the logins whose passwords a plan knows
 }
 
 // onAnyServer runs a test that calls newSite: in a Bubble, or on real time with ZK_TEST_SERVER and ZK_TEST_DATA.
@@ -118,9 +122,25 @@ func (s *site) at(path string, m past.Moment) *Target {
 	return target
 }
 
+// knowing returns s with plans that know the passwords of these logins.
+func (s *site) knowing(digests ...string) *site {
+	with := *s
+	with.digests = digests
+	return &with
+}
+
+// session returns what a plan needs of c.
+func (s *site) session(c *zk.Client) *subtree.Site {
+	login := new(dial.Login)
+	for _, data := range s.digests {
+		login.Auth = append(login.Auth, dial.Credential{Scheme: "digest", Data: data})
+	}
+	return subtree.NewSite(c, login, words.Client{Timeout: time.Minute, Dial: testnet.NetDial(s.T)})
+}
+
 func (s *site) plan(target *Target, opt Options) *Plan {
 	s.Helper()
-	p, err := NewPlan(s.ctx, s.c, target, opt)
+	p, err := NewPlan(s.ctx, s.session(s.c), target, opt)
 	s.must(err)
 	return p
 }

@@ -142,7 +142,7 @@ func TestRepeatedValuesAreRefused(t *testing.T) {
 			"no room":           {Options{MaxBuffer: 2_000_070}, "add --no-versions, or --max-raise 1200001 if"},
 			"low --max-raise":   {Options{MaxRaise: 1_100_000}, "exceeds the limit"},
 		} {
-			_, err := NewPlan(s.ctx, s.c, target, tt.opt)
+			_, err := NewPlan(s.ctx, s.session(s.c), target, tt.opt)
 			if !errors.As(err, new(*RepeatError)) || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("%s: error %v, want %q", name, err, tt.want)
 			}

@@ -21,7 +21,6 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/history/past"
-	"paddock/internal/security/acl"
 	"paddock/internal/sys/memlimit"
 	"paddock/proto"
 	"paddock/zk"
@@ -34,11 +33,12 @@ type Target struct {
 	records  []*record // sorted, so parents come first
 	kinds    Kinds
 	rollback bool // the records' states replace the subtree at root
+	oneValue bool // see OfValue
 
 	known      proto.Zxid            // the files have every change up to this one
 	expiring   map[string]proto.Zxid // see replay
 	ephemerals map[string]*znode     // at the moment of a rollback
-	listed     func(string) bool     // whether acl.subtrees may list a path
+	files      *past.Files
 
 	deletesOutside map[proto.Zxid]bool // the multis in the range that deleted a znode outside root
 
@@ -187,10 +187,7 @@ func (s *search) earlierDeletion(ctx context.Context) (first proto.Zxid) {
 // newTarget completes the records with their ancestors, and with what the replay knows at its end.
 func (r *replay) newTarget(records map[string]*record, kinds Kinds) *Target {
 	t := &Target{root: r.root, kinds: kinds, known: r.known, expiring: r.expiring, lost: r.lost,
-		stillLost: map[sessionPath]bool{}, memory: &r.files.Memory, listed: func(string) bool { return true }}
-	if cfg := r.files.Config; cfg != nil {
-		t.listed = acl.NewSubtrees(cfg.ACLSubtrees).IsListed
-	}
+		stillLost: map[sessionPath]bool{}, memory: &r.files.Memory, files: r.files}
 	t.records = slices.AppendSeq(make([]*record, 0, len(records)), maps.Values(records))
 	for _, rec := range t.records { // does not reach the added ones
 		for at := path.Dir(rec.path); records[at] == nil; at = path.Dir(at) {

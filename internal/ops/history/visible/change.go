@@ -81,8 +81,8 @@ func (r *Reader) change(ctx context.Context, path string, z proto.Zxid) (before,
 	return before, after, nil
 }
 
-// Value returns the data that a znode had at m. Unlike Znode it keeps no tree, and mostly loads none.
-func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte, error) {
+// unkept returns a znode as it was at m, with its whole ACL. Unlike Znode it keeps no tree, and mostly loads none.
+func (r *Reader) unkept(ctx context.Context, path string, m past.Moment) (*past.Znode, error) {
 	at, last := r.abs(path), lastACLs{}
 	z, p, err := r.stored(ctx, at, m)
 	if err != nil {
@@ -108,7 +108,7 @@ func (r *Reader) Value(ctx context.Context, path string, m past.Moment) ([]byte,
 	if z == nil {
 		return nil, fmt.Errorf("at %s: %w", p, &zk.Error{Op: "getData", Path: path, Code: zk.ErrNoNode})
 	}
-	return z.Data, nil
+	return z, nil
 }
 
 // stored returns a znode of the files, whatever its ACL.

@@ -21,7 +21,7 @@ import (
 // checkDataMode reports snapshots and logs in which any local user can read closed znodes. Apache ZooKeeper creates
 // such files, and paddock keeps their mode.
 func (e *exam) checkDataMode(s *server, src *storage.Source, v tree.View) {
-	isClosed := func(list []proto.ACL) bool { return acl.PermsOfWorld(list)&proto.PermRead == 0 }
+	isClosed := func(list []proto.ACL) bool { return !acl.IsPublic(list) }
 	if runtime.GOOS == "windows" || !slices.ContainsFunc(v.ACLsInUse(0), isClosed) {
 		return
 	}

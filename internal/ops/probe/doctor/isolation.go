@@ -134,15 +134,12 @@ func (in isolation) listedZnodes() (found []tree.Ref, missing []string) {
 func (in isolation) isListed(r tree.Ref) bool { return in.listed.IsListed(in.Path(r)) }
 
 func (in isolation) anyoneChanges(r tree.Ref) bool {
-	return slices.ContainsFunc(in.ACL(r), func(entry proto.ACL) bool {
-		isEveryAddress := entry.Scheme == acl.IP && strings.HasSuffix(entry.ID, "/0")
-		return (entry.Scheme == acl.World || isEveryAddress) && allowsChanges(entry)
-	})
+	return acl.PermsOfEveryone(in.ACL(r))&permsToChange != 0
 }
 
 // anyoneReads leaves out a znode whose children are all listed, because its ACL applies to none of them.
 func (in isolation) anyoneReads(r tree.Ref) bool {
-	return acl.PermsOfWorld(in.ACL(r)) == proto.PermRead && !slices.Contains(in.patterns, in.Path(r)+"/*")
+	return acl.PermsOfEveryone(in.ACL(r)) == proto.PermRead && !slices.Contains(in.patterns, in.Path(r)+"/*")
 }
 
 func allowsChanges(entry proto.ACL) bool { return entry.Perms&permsToChange != 0 }
@@ -167,7 +164,7 @@ func (in isolation) locksOut(r tree.Ref) bool {
 func (in isolation) hasOpenParent(r tree.Ref) bool {
 	parent, _ := tree.Split(in.Path(r))
 	above := cmp.Or(in.listed.ListedAncestor(parent), parent)
-	return acl.PermsOfWorld(in.ACLAt(parent))&acl.PermsOfWorld(in.ACLAt(above))&proto.PermCreate != 0
+	return acl.PermsOfEveryone(in.ACLAt(parent))&acl.PermsOfEveryone(in.ACLAt(above))&proto.PermCreate != 0
 }
 
 func (in isolation) mayVanish(r tree.Ref) bool {

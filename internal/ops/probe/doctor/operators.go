@@ -23,7 +23,7 @@ func (e *exam) checkOperators(s *server, v tree.View) {
 	var names []string
 	for _, admin := range v.ACLAt("/") {
 		restricts := func(list []proto.ACL) bool {
-			return acl.PermsOfWorld(list) != proto.PermAll && !slices.Contains(list, admin)
+			return acl.PermsOfEveryone(list) != proto.PermAll && !slices.Contains(list, admin)
 		}
 		if admin.Perms != proto.PermAll || !s.cfg.SessionRequireClientSASLAuth && !slices.ContainsFunc(inUse, restricts) {
 			continue

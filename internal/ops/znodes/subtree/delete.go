@@ -19,7 +19,7 @@ import (
 // znode that was created again. It takes any value, or a busy subtree could never go.
 // It fails with a *ForbiddenError if an ACL would stop it. No root may be at or below another.
 func NewDeletion(ctx context.Context, site *Site, roots []string, visit func(*Node)) (*Copy, error) {
-	p, c := emptyCopy(site, CopyOptions{}), site.c
+	p, c := emptyCopy(site, CopyOptions{}), site.Client
 	add := func(n *Node) error {
 		if n.Denied != nil {
 			return n.Denied // nobody can say what the deletion would take
@@ -72,7 +72,7 @@ func PathsToDelete(ctx context.Context, site *Site, root string, line progress.R
 		return nil, &zk.Error{Op: "delete", Path: root, Code: zk.ErrBadArguments}
 	}
 	permits := newPermits(site)
-	paths, unlisted, err := listPaths(ctx, site.c, root, Reading{ParentACL: true}, line, skipped, func(n *Node) error {
+	paths, unlisted, err := listPaths(ctx, site.Client, root, Reading{ParentACL: true}, line, skipped, func(n *Node) error {
 		err := permits.visit(ctx, n)
 		permits.need(ctx, zk.PermDelete, n.Path)
 		return err
@@ -96,7 +96,7 @@ func PathsToDelete(ctx context.Context, site *Site, root string, line progress.R
 // passes to failed. It deletes nothing if it cannot list everything, or if an ACL would stop it.
 func DeleteAll(ctx context.Context, site *Site, root string, batch int, line progress.Reporter,
 	failed func(error)) (int, error) {
-	c := site.c
+	c := site.Client
 	paths, err := PathsToDelete(ctx, site, root, line, failed)
 	if err != nil {
 		return 0, err

@@ -74,7 +74,7 @@ func (c *Call) Digests() []string { return c.Ensemble.Login.As(c.Credentials...)
 
 // Site returns what the subtree commands need of c's session.
 func (c *Call) Site(session *zk.Client) *subtree.Site {
-	return subtree.NewSite(session, c.Ensemble.Login.As(c.Credentials...), c.Ensemble.Words())
+	return subtree.NewSite(session, c.Ensemble.Login.As(c.Credentials...), c.Ensemble.prober())
 }
 
 // Fits returns an error unless the servers take a request with so many bytes of paths, data and ACLs.

@@ -103,8 +103,8 @@ func explain(err error) error {
 			"To overwrite the later change, view the znode as it was before and choose Restore this value.")
 	case errors.Is(err, visible.ErrUnknownSession):
 		return badRequest(err)
-	case errors.Is(err, visible.ErrExposed):
-		return as(http.StatusConflict, "Refused", "")
+	case errors.Is(err, subtree.ErrUnknownList):
+		return as(http.StatusConflict, "Refused", api.ListHint+" For an import, also repeat the export.")
 	case errors.Is(err, memlimit.ErrLow):
 		return as(http.StatusServiceUnavailable, "Unavailable", "Run the console where it has as much memory as a server.")
 	case errors.Is(err, subtree.ErrDiffers):

@@ -37,9 +37,10 @@ type report struct {
 	Warnings []string `json:"warnings"`
 	Notes    []string `json:"notes,omitempty"`
 
-	counts map[subtree.Action]int
-	diffs  int
-	sum    hash.Hash
+	concerns []subtree.Concern // the fingerprint of a preview is the consent to these
+	counts   map[subtree.Action]int
+	diffs    int
+	sum      hash.Hash
 }
 
 type change struct {
@@ -100,9 +101,16 @@ var actionWords = []struct {
 
 // carryOut answers with p. Unless the caller wants a preview, it first calls write, which makes those changes.
 func (r request) carryOut(p *report, asked consent, write func() error) error {
+	for _, c := range p.concerns { // a preview without the warning is no consent
+		fmt.Fprintln(p.sum, c.Text)
+	}
 	p.consent = consent{asked.DryRun, fmt.Sprintf("%.12x", p.sum.Sum(nil))}
 	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint {
 		return changed(nil)
+	}
+	if len(p.concerns) > 0 && !asked.DryRun && asked.Fingerprint == "" {
+		return api.Errorf(http.StatusConflict, "Refused", "nothing was written: %s", p.concerns[0].Text).
+			WithHint("If that is intended, send the fingerprint of a preview.")
 	}
 	if n := p.counts[subtree.Set] + p.counts[subtree.SetACL]; n > p.diffs && p.DryRun {
 		p.Notes = append(p.Notes, fmt.Sprintf("only %d of the %d replaced values and ACLs have a diff", p.diffs, n))

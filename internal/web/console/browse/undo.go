@@ -128,7 +128,7 @@ func (r request) undoRefusal(err error, q past.Query, kinds undo.Kinds) error {
 // revert carries out the plan of an undo.
 func (r request) revert(plan *undo.Plan, warnings []string, asked consent) error {
 	p := newReport(warnings...)
-	p.Notes = plan.Notes
+	p.Notes, p.concerns = plan.Notes, plan.Concerns
 	for _, c := range plan.Changes() {
 		if c.Action == subtree.Set {
 			present, planned := plan.Replaced(c.Path)
@@ -194,38 +194,32 @@ func restoreValue(r request, b *restoring) error {
 	if m.IsLatest() {
 		return api.BadRequest(`the parameter "at" must be a point in time in the past`)
 	}
-	old, err := history.Value(r.Context(), b.Path, m)
+	plan, err := history.RestoreValue(r.Context(), b.Path, m)
 	if err != nil {
-		return err
+		return refusal(err)
 	}
-	if err := r.client.Sync(r.Context(), b.Path); err != nil { // a follower may lag
-		return err
-	}
-	present, stat, err := r.client.Get(r.Context(), b.Path)
-	if errors.Is(err, zk.ErrNoNode) {
-		return api.Errorf(http.StatusNotFound, "NoNode", "%s does not exist now", b.Path).WithHint("Undo its deletion first.")
-	} else if err != nil {
-		return err
+	if left := plan.Left(); len(left) > 0 {
+		return valueRefusal(left[0])
 	}
 	p := newReport(history.Warnings...)
-	if !value.Same(present, old) {
-		if err := history.CheckExposure(r.Context(), b.Path, m); err != nil {
-			return err
-		}
-		seen := subtree.Versions{Czxid: stat.Czxid, Data: stat.Version}
-		p.addValue(subtree.Change{Action: subtree.Set, Path: b.Path, Seen: seen}, present, old)
+	for _, c := range plan.Changes() {
+		present, old := plan.Replaced(c.Path)
+		p.addValue(c, present, old)
 		if problem := value.Breaks(b.Path, present, old); problem != "" {
 			p.Warnings = append(p.Warnings, problem)
 		}
 	}
-	return r.carryOut(p, b.consent, func() error {
-		if p.Total == 0 {
-			return nil
-		}
-		_, err := r.client.Set(r.steadily(), b.Path, old, stat.Version)
-		if subtree.Overtaken(err) {
-			return changed(err)
-		}
-		return err
-	})
+	return r.carryOut(p, b.consent, func() error { return r.write(&plan.Plan, "") })
+}
+
+func valueRefusal(l undo.Left) error {
+	switch l.Reason {
+	case undo.DeletedLater:
+		return api.Errorf(http.StatusNotFound, "NoNode", "%s does not exist now", l.Path).
+			WithHint("Undo its deletion first.")
+	case undo.Exposed:
+		return api.Errorf(http.StatusConflict, "Refused",
+			"anyone could read the old value, which was protected: first close the ACL of %s", l.ToClose)
+	}
+	return &zk.Error{Op: "getData", Path: l.Path, Code: zk.ErrNoAuth}
 }

@@ -58,16 +58,15 @@ func undoACL(r request, b *transactionUndoing) error {
 			p.Warnings = append(p.Warnings, subtree.WarnReopened+": "+b.Path)
 		}
 	}
-	return r.carryOut(p, b.consent, func() error {
-		if p.Total == 0 {
-			return nil
-		}
-		_, err := r.client.SetACL(r.steadily(), b.Path, planned, stat.Aversion)
-		if subtree.Overtaken(err) {
-			return changed(err)
-		}
-		return err
-	})
+	if p.Total == 0 {
+		return r.carryOut(p, b.consent, func() error { return nil })
+	}
+	plan, err := subtree.NewSetACL(r.Context(), r.Site(r.client), &subtree.Node{Path: b.Path, Stat: stat, ACL: present},
+		planned)
+	if err != nil {
+		return refusal(err)
+	}
+	return r.carryOut(p, b.consent, func() error { return r.write(plan, "") })
 }
 
 // takeBackACL returns present without the change from before to after.
