@@ -4,6 +4,7 @@ package subtree
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -16,8 +17,7 @@ import (
 
 func document(znodes string) string { return `{"format":1,"root":"/a","znodes":[` + znodes + `]}` }
 
-// encoding/json reports "unexpected EOF" or "unexpected end of JSON input", depending on the Go version.
-const truncated = "unexpected "
+const truncated = "unexpected EOF"
 
 var badFiles = []struct{ name, text, want string }{
 	{"empty", " \n", "empty"},
@@ -25,9 +25,9 @@ var badFiles = []struct{ name, text, want string }{
 	{"two documents", document("") + document(""), "text follows"},
 	{"later format", `{"format":2}`, "must be 1"},
 	{"no root", `{"format":1}`, "not a valid root"},
-	{"misspelled field", document(`{"path":"/a","acls":[]}`), "unknown field"},
-	{"number as data", document(`{"path":"/a"},{"path":"/a/b","data":5432}`), "entry 2 of"},
-	{"missing comma", document(`{"path":"/a"}{"path":"/a/b"}`), "entry 2 of"},
+	{"misspelled field", document(`{"path":"/a","acls":[]}`), "unknown object member"},
+	{"number as data", document(`{"path":"/a"},{"path":"/a/b","data":5432}`), `"znodes/1/data"`},
+	{"missing comma", document(`{"path":"/a"}{"path":"/a/b"}`), "after array element"},
 	{"empty ACL", document(`{"path":"/a","acl":[]}`), "ACL is empty"},
 	{"permission", document(`{"path":"/a","acl":[{"perms":"rx"}]}`), "permission 'x'"},
 	{"both kinds of data", document(`{"path":"/a","data":"","dataBase64":"AA=="}`), "exclude"},
@@ -41,15 +41,23 @@ var badFiles = []struct{ name, text, want string }{
 	{"JSON in a Markdown fence", "```json\n" + document(`{"path":"/a"}`), "a JSON export must begin with"},
 	{"empty object", `{}`, "not a paddock export"},
 	{"negative counter", document(`{"path":"/a","counter":-1}`), "negative"},
-	{"counter too high", document(`{"path":"/a","counter":2147483648}`), "int32"},
+	{"counter too high", document(`{"path":"/a","counter":2147483648}`), "out of range"},
 	{"twice, far apart", document(`{"path":"/a/b"},{"path":"/a/c"},{"path":"/a/b"}`), "twice"},
 	{"line after CR", "\r\n#\r/a=b", "line 3: expected"},
 	{"outside", document(`{"path":"/ab"}`), "outside"},
 	{"relative", "/a=..=x", "not a valid path"},
-	{"two values", document(`{"path":"/a","data":"1","data":"2"}`), "key appears twice"},
-	{"two ACLs", document(`{"path":"/a","acl":[{"perms":"r"}],"acl":[{"perms":"r"}]}`), "key appears twice"},
-	{"misspelled field in an ACL", document(`{"path":"/a","acl":[{"perm":"r"}]}`), "unknown field"},
+	{"two values", document(`{"path":"/a","data":"1","data":"2"}`), "duplicate object member"},
+	{"two ACLs", document(`{"path":"/a","acl":[{"perms":"r"}],"acl":[{"perms":"r"}]}`), "duplicate object member"},
+	{"misspelled field in an ACL", document(`{"path":"/a","acl":[{"perm":"r"}]}`), "unknown object member"},
 	{"listed without an ACL", document(`{"path":"/a","listed":true}`), "needs an ACL"},
+	{"two roots", `{"format":1,"root":"/a","root":"/b"}`, "duplicate object member"},
+	{"two spellings", document(`{"path":"/a","data":"1","Data":"2"}`), "duplicate object member"},
+	{"two IDs", document(`{"path":"/a","acl":[{"id":"a","id":"b"}]}`), "duplicate object member"},
+	{"lone surrogate", document(`{"path":"/a","data":"\ud83d."}`), "surrogate"},
+	{"ancestor without an ACL", `{"format":1,"listedAncestor":{"path":"/"}}`, "needs an ACL"},
+	{"later format with a new field", `{"format":2,"new":1}`, "must be 1"},
+	{"zkui in GBK", "# \xb6\xa9\n/a=b=\xb6\xa9\n", "line 2: the text is not UTF-8"},
+	{"zkui in Latin-1 after a mark", "\ufeff/a=b=\xe4", "line 1: the text is not UTF-8"},
 	{"gzip", "\x1f\x8b\x08\x00", "compressed with gzip"},
 	{"no value", "#\n/a=b", "line 2: expected"},
 	{"root deleted", "-/", "cannot delete"},
@@ -61,6 +69,59 @@ func TestParseRefuses(t *testing.T) {
 		if _, err := Parse(t.Context(), strings.NewReader(tc.text), 1<<20); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: got %v, want %q", tc.name, err, tc.want)
 		}
+	}
+}
+
+func TestErrorsNameTheLineAndField(t *testing.T) {
+	const padding = 1000 // lines before and after the error, which exceed the decoder's buffer
+	filler := strings.Repeat(`{"path":"/a/b"},`+"\n", padding)
+	for _, tc := range []struct{ entry, want string }{
+		{`{"path":"/a","data":5}`, `line 1001, field "znodes/1000/data": the value has the wrong type`},
+		{"{\n\"acls\":\n[]}", `line 1002, field "znodes/1000/acls": unknown`},
+		{"{\"data\":\"\",\n\n\"data\":\"\"}", `line 1003, field "znodes/1000/data": duplicate`},
+		{"{\"data\":\n\"\xe4b\"}", `line 1002, field "znodes/1000/data": the text is not UTF-8`},
+		{`{"data":"\udc00"}`, `line 1001, field "znodes/1000/data": invalid surrogate`},
+		{`{"dataBase64":"?"}`, `line 1001, field "znodes/1000/dataBase64": illegal base64`},
+		{`{"acl":[{},{"perms":31}]}`, `line 1001, field "znodes/1000/acl/1/perms": the value has the wrong type`},
+		{`{"acl":[]}`, `line 1001, field "znodes/1000/acl": the ACL is empty`},
+		{`{"acl":"r"}`, `line 1001, field "znodes/1000/acl": expected an array`},
+		{`{"path":"/a","counter":-1}`, `line 1001, field "znodes": "/a": the counter is negative`},
+		{`{"path":"a"}`, `line 1001, field "znodes": "a" is not a valid path`},
+		{"{\"path\":\"/a\"}\n{}", `line 1002, field "znodes": invalid character '{'`},
+	} {
+		text := document(filler + tc.entry + ",\n" + filler + "{}")
+		for _, r := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
+			if _, err := Parse(t.Context(), r, 1<<20); err == nil || !strings.HasPrefix(err.Error(), tc.want) {
+				t.Errorf("%q: got %v, want %s", tc.entry, err, tc.want)
+			}
+		}
+	}
+}
+
+func TestParseOfAnEditedExport(t *testing.T) {
+	text := document(`{"Path":"/a","data":null,"acl":null},{"path":"/a/b","dataBase64":"YW\nJj\n"},` +
+		`{"path":"/a/c","dataBase64":""},{"path":"/a/d","data":"\ud83d\ude00"}`)
+	want := []Znode{{Path: "/a"}, {Path: "/a/b", Data: []byte("abc")}, {Path: "/a/c", Data: []byte{}},
+		{Path: "/a/d", Data: []byte("😀")}}
+	d, err := Parse(t.Context(), strings.NewReader(text), 1<<20)
+	if must(t, err); !reflect.DeepEqual(znodesOf(t, d), want) {
+		t.Errorf("got %+v", znodesOf(t, d))
+	}
+}
+
+func BenchmarkParseJSON(b *testing.B) {
+	var entries []string
+	for i := range 10_000 {
+		entries = append(entries, fmt.Sprintf(`{"path":"/a/%05d","data":"%0100d",`+
+			`"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}`, i, i))
+	}
+	text := document(strings.Join(entries, ",\n"))
+	for b.Loop() {
+		d, err := Parse(b.Context(), strings.NewReader(text), 1<<20)
+		if err != nil {
+			b.Fatal(err)
+		}
+		d.Close()
 	}
 }
 

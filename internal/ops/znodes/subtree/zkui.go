@@ -15,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"paddock/internal/sys/textfile"
 	"paddock/zk"
 )
 
@@ -135,6 +136,10 @@ func hasInvalidPrefix(start []byte) bool {
 }
 
 func parseLine(line string) (Znode, error) {
+	// A line with an invalid prefix may be cut within a character.
+	if err := textfile.CheckUTF8(line); err != nil && !hasInvalidPrefix([]byte(line[:min(len(line), utf8.UTFMax)])) {
+		return Znode{}, err
+	}
 	if p, ok := strings.CutPrefix(line, "-"); ok {
 		if p == "/" || zk.CheckPath(p) != nil {
 			return Znode{}, fmt.Errorf("cannot delete %q", p)
