@@ -208,6 +208,18 @@ write_started() {
 	store started data log stale
 }
 
+# A start leaves .paddock.subtrees, and a backup has its entries in the manifest. Only acl.subtrees closes /shop/total.
+write_subtrees() {
+	mkdir "$work/subtrees"
+	cd "$work/subtrees"
+	serve one --port "${Z#*:}" --data-dir data --set 'acl.subtrees=/shop,/teams/*'
+	wait_for serves
+	printf '%s\n' "create /shop one auth::cdrwa" "create /shop/total 42" | cli -auth digest:ann:secret -stop-on-error
+	paddock backup --from data backup
+	stop one
+	store subtrees data backup
+}
+
 # static N VOTER...: starts the member N of a static ensemble.
 static() {
 	local n=$1 voter

@@ -10,6 +10,7 @@ func (c *Config) Start() datadir.Config {
 	return datadir.Config{
 		Standalone: !c.Distributed(), AutocreateDB: c.DBAutocreate, BootstrapAllowed: e.MayBootstrap, Reconfig: e.ReconfigEnabled,
 		Managed: e.DesiredMembers != nil, Reconfigured: e.Members.Version != 0 || e.Seen != nil,
+		SetsSubtrees: c.SetsSubtrees(),
 	}
 }
 

@@ -73,6 +73,12 @@ func DroppedSubtree(earlier []string, last string) string {
 	return ""
 }
 
+// SetsSubtrees reports whether acl.subtrees is given. An empty value counts, because it turns isolation off on purpose.
+func (c *Config) SetsSubtrees() bool {
+	_, given := c.Given["acl.subtrees"]
+	return given
+}
+
 // noteSubtrees records a value of acl.subtrees, and the earlier lines of the same file.
 func (l *loader) noteSubtrees(s setting, earlierLines []string) {
 	l.subtreeLists = append(append(l.subtreeLists, earlierLines...), s.value)

@@ -113,6 +113,9 @@ func (s *Server) Change(values map[string]*string, origin config.Origin) (before
 	if after, err = before.Changed(values, origin); err != nil {
 		return nil, nil, err
 	}
+	if !slices.Equal(before.ACLSubtrees, after.ACLSubtrees) {
+		s.recordSubtrees(after.ACLSubtrees)
+	}
 	s.Authority().SetSubtrees(after.ACLSubtrees)
 	s.pipe.SetLimits(pipelineOptions(after, s.log, s.Authority()))
 	for _, p := range s.ports.all() {
@@ -121,6 +124,16 @@ func (s *Server) Change(values map[string]*string, origin config.Origin) (before
 	s.inForce.current.Store(after)
 	s.memory.updatePolicy()
 	return before, after, nil
+}
+
+// recordSubtrees records the configured acl.subtrees, and the entries that a change adds to it.
+// A failure is no reason to serve without the list, or not at all.
+func (s *Server) recordSubtrees(changed []string) {
+	entries := slices.Concat(s.cfg.ACLSubtrees, changed)
+	slices.Sort(entries)
+	if err := s.store.RecordSubtrees(slices.Compact(entries)); err != nil {
+		s.log.Warn("cannot record acl.subtrees, so backups and the next start will assume its earlier value", "err", err)
+	}
 }
 
 // UnmatchedRules returns the keys of the rules that match nothing at this server now.

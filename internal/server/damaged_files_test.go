@@ -32,6 +32,7 @@ var fileKinds = []fileKind{
 	{"lock", "LOGS/paddock.lock", 0, false},
 	{"server note", "DATA/.paddock.server", 0, false},
 	{"restore note", "DATA/version-2/.paddock.restores", 0, false},
+	{"record of acl.subtrees", "DATA/version-2/.paddock.subtrees", 0, false},
 	{"note of replaced data", "DATA/.paddock.kept/*/note.json", 0, false},
 	{"acceptedEpoch", "DATA/version-2/acceptedEpoch", 0, true},
 	{"currentEpoch", "DATA/version-2/currentEpoch", 0, true},

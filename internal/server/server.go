@@ -214,6 +214,7 @@ func (s *Server) start(opt Options) (err error) {
 		s.tree.Close()
 		return err
 	}
+	s.recordSubtrees(nil)
 	s.pipe = pipeline.New(s.tree, pipeOptions)
 	s.memory.start(s)
 	s.snapshotter = replica.NewSnapshotter(s.store, s.tree, snapshotterOptions(cfg, log, opt.FileCheck))

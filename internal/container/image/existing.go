@@ -39,6 +39,9 @@ func closes(key, value string) bool {
 
 // applies reports whether a setting holds even if zoo.cfg lacks it.
 func applies(key string, from source) bool {
+	if key == subtreesKey { // an empty list counts too, because a server may refuse to start without the key
+		return true
+	}
 	return closes(key, from.value) || security.MatchString(from.variable) || from.variable == "ZOO_LOG_DIR"
 }
 

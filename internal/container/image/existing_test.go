@@ -61,6 +61,7 @@ func TestVariablesBesideAnExistingFile(t *testing.T) {
 		"the same list":    {extra + `acl.subtrees=/a,\u0020/b`, extra + "acl.subtrees=/b,/a", "", ""},
 		"no subtrees": {extra + "acl.subtrees=/a", extra + "acl.subtrees=",
 			"ZOO_CFG_EXTRA has no effect on acl.subtrees", "acl.subtrees=/a"},
+		"turned off beside a file without the key": {"", extra + "acl.subtrees=", "", ""},
 		"a longer list": {"", extra + "acl.subtrees=/a+acl.subtrees=/a,/b", "", "acl.subtrees=/a,/b"},
 		"a pod's restart": {"ZOO_OPERATOR_PASSWORD=old " + extra + "members.found=true+admin.operators=ip:192.0.2.1",
 			"ZOO_OPERATOR_PASSWORD=secret " + extra + "members.found=false+admin.operators=ip:192.0.2.1", "",

@@ -46,6 +46,8 @@ func (in inputs) judge() Decision {
 		return in.logDiskMissing()
 	case in.mixedUp():
 		return in.mixedDirs()
+	case in.dropsSubtrees():
+		return in.subtreesDropped()
 	case in.Empty:
 		return in.judgeEmpty()
 	case in.cfg.Managed && in.Members.ServedByOthers: // the members may have changed, and the old ones be a quorum of their own
@@ -69,6 +71,11 @@ func (in inputs) judgeEmpty() Decision {
 		return mayReplaceConfluent()
 	}
 	return Decision{Case: New, Action: StartEmpty}
+}
+
+// dropsSubtrees reports whether a lost setting would open znodes. An emptied member gets them back from its leader.
+func (in inputs) dropsSubtrees() bool {
+	return len(in.Subtrees) > 0 && !in.cfg.SetsSubtrees && !(in.cfg.Standalone && in.Empty)
 }
 
 func (in inputs) managedMember() bool { return !in.cfg.Standalone && in.members() != Fixed }

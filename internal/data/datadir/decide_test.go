@@ -26,6 +26,7 @@ const (
 	guarded = member + " /d/myid=1~needs~members.managed:~the~members~are~[1]~[]\n"
 	noLogs  = "/d/version-2/snapshot.0 /d/version-2/snapshot.5"
 	noted   = ` /d/.paddock.server={"dataDir":"/d","dataLogDir":"/wal"}`
+	listed  = ` /d/version-2/.paddock.subtrees=["/*","/shop/public"]`
 	beside  = ` /d/.paddock.server={"dataDir":"/d","dataLogDir":"/d"}`
 )
 
@@ -102,6 +103,12 @@ var slips = []struct{ name, files, when string }{
 	{"Confluent's anonymous volumes are left behind", "", "mount-points"},
 	{"Confluent's variables without a volume", "", "variables"},
 
+	{"acl.subtrees lost", single + listed, ""},
+	{"acl.subtrees changed or turned off", single + listed, "subtrees"},
+	{"acl.subtrees removed after it was turned off", single + " /d/version-2/.paddock.subtrees=[]", ""},
+	{"acl.subtrees removed from a standalone server that was emptied with *", listed, ""},
+	{"acl.subtrees lost by a member that was emptied with *", "/d/myid=1 " + hidden + listed, "member"},
+
 	{"myid is mounted", member, "member managed myid-fixed"},
 	{"myid is mounted, and clients may reconfigure", member, "member managed myid-fixed reconfig"},
 	{"myid is mounted, and clients have reconfigured", member, "member managed myid-fixed reconfig reconfigured"},
@@ -138,6 +145,7 @@ func decide(t *testing.T, files, when string) Decision {
 		"no-autocreate":   func() { c.AutocreateDB = false },
 		"reconfig":        func() { c.Reconfig = true },
 		"reconfigured":    func() { c.Reconfigured = true },
+		"subtrees":        func() { c.SetsSubtrees = true },
 		"one-dir":         func() { f = Inspect(mem, "/d", "/d") },
 		"unlisted":        func() { f.Data = Place{Dir: "/d", Unlisted: fs.ErrPermission} },
 		"logs-unlisted":   func() { f.Logs = Place{Dir: "/l", Unlisted: fs.ErrPermission} },

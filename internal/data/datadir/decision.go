@@ -10,6 +10,7 @@ type Config struct {
 	AutocreateDB     bool // db.autocreate
 	BootstrapAllowed bool // members.found
 	Reconfig         bool // reconfigEnabled
+	SetsSubtrees     bool // acl.subtrees is given, if only as an empty list
 
 	Managed      bool // the server keeps its members in the members file
 	Reconfigured bool // a reconfig has been committed or proposed
@@ -78,6 +79,7 @@ const (
 	LogDiskMissing      Case = "log disk missing"
 	Unreadable          Case = "unreadable"
 	MixedDirs           Case = "directories mixed up"
+	SubtreesDropped     Case = "acl.subtrees dropped"
 	EmptyNotAllowed     Case = "empty, and may not begin"
 	AwaitsLeader        Case = "empty, awaits a leader"
 	AwaitsData          Case = "empty, awaits data"

@@ -29,6 +29,8 @@ type Facts struct {
 	Initialize bool // the file of InitializePath exists
 	Joined     bool // currentEpoch shows that the server has led or joined a leader
 
+	Subtrees []string // see ReadSubtrees
+
 	Members   MembersFacts
 	MyIDFixed error // the result of ProbeMyID, which only a start calls
 
@@ -41,6 +43,7 @@ func Inspect(fsys vfs.FS, dataDir, logDir string) Facts {
 	if noted := FindLogs(fsys, dataDir, logDir).Noted; noted.Dir != "" && !samePath(noted.Dir, logDir) {
 		f.FormerLogs = noted
 	}
+	f.Subtrees, _ = ReadSubtrees(fsys, Files(dataDir)) // a corrupt record says nothing
 	f.Empty = !f.Data.HasSnapshot && !f.Logs.HasLog
 	f.Initialize, _ = vfs.Exists(fsys, InitializePath(logDir))                                    // the loading reports a failure
 	if text, err := vfs.ReadFile(fsys, filepath.Join(Files(dataDir), CurrentEpoch)); err == nil { // as above

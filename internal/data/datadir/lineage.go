@@ -171,11 +171,11 @@ func BeginHistory(fsys vfs.FS, dir string, origin lineage.Origin) error {
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, LineageFile), lineage.Lineage{Origin: origin}.Encode())
 }
 
-// BeginHistoryReplaces reports whether BeginHistory replaces a file of this name. Such files outlive
-// a removal of version-2/*, and a restore that was interrupted.
-func BeginHistoryReplaces(name string) bool {
+// BeginHistoryAccepts reports whether BeginHistory replaces a file of this name, or leaves it to the next start.
+// Such files outlive a removal of version-2/*, and a restore that was interrupted.
+func BeginHistoryAccepts(name string) bool {
 	mayBeTemporary := strings.HasPrefix(name, LineageFile) || strings.HasPrefix(name, startedName)
-	return mayBeTemporary || name == DigestNote || name == repairedName
+	return mayBeTemporary || strings.HasPrefix(name, subtreesName) || name == DigestNote || name == repairedName
 }
 
 // EpochText returns the content of an epoch file: the number, and the markers that belong behind it.

@@ -59,6 +59,14 @@ func guardedList(m MembersFacts) Decision {
 			"or it risks a split brain")
 }
 
+func (f Facts) subtreesDropped() Decision {
+	problem := fmt.Errorf("refusing to start because applications would no longer be isolated: "+
+		"the last server on %s had acl.subtrees, and the configuration lacks it", f.Data.Dir)
+	return refusal(SubtreesDropped, problem, "; ",
+		"to turn isolation off, set acl.subtrees= with an empty value; to keep it, set acl.subtrees="+
+			strings.Join(f.Subtrees, ","))
+}
+
 func (f Facts) logVolumeLost() Decision {
 	was := f.Container.LastStart.LogDir
 	giveUp := "set ZOO_DATA_LOG_DIR=" + f.Logs.Dir

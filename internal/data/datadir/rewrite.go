@@ -14,7 +14,9 @@ import (
 
 // cachedMarkers are the files that Notes keep in memory for a repair, in the order of rewriting.
 // CurrentEpoch is last, because its trailing newline declares that the lineage file is current.
-var cachedMarkers = []string{repairedName, restoresName, DigestNote, LineageFile, AcceptedEpoch, CurrentEpoch}
+var cachedMarkers = []string{
+	repairedName, restoresName, subtreesName, DigestNote, LineageFile, AcceptedEpoch, CurrentEpoch,
+}
 
 // CacheMarkers reads the markers and epoch files into memory. A server calls it once, at startup.
 func (n *Notes) CacheMarkers() error {

@@ -112,4 +112,7 @@ func TestUpgradesOfTheSecuredExample(t *testing.T) {
 	r.refuses("acl.subtrees, admin.operatorsOnly"+leftOut, withoutPods(chart, "jvmFlags=-Xmx1g")...)
 	r.do(withoutPods(chart, "jvmFlags=,admin.operatorsOnly=true,"+superuser+"acl.subtrees=")...)
 	r.do(withoutPods(chart, superuser)...)
+
+	r.do(withoutPods(chart, "extraEnvVars[0].name=ZOO_CFG_acl_subtrees,extraEnvVars[0].value=/*")...)
+	r.refuses("acl.subtrees"+leftOut, withoutPods(chart, "extraEnvVars[0].name=TZ,extraEnvVars[0].value=UTC")...)
 }

@@ -25,17 +25,23 @@ superUser: "*"
 superUser.N: "*"
 {{- end }}
 
-{{/* The keys of zoo.cfg that a server gets from JVM flags and ZOO_CFG_EXTRA, as JSON: LIST_OF_ITS_VARIABLES. */}}
+{{/* The keys of zoo.cfg that a server gets from JVM flags and ZOO_CFG_… variables, as JSON: LIST_OF_ITS_VARIABLES. */}}
 {{- define "paddock.settings" -}}
 {{- $flags := list -}}
+{{- $variables := list -}}
 {{- $lines := list -}}
 {{- range . -}}
   {{- $words := regexFindAll `\S+` (.value | default "" | toString | replace `"` "" | replace "'" "") -1 -}}
   {{- if has .name (list "JVMFLAGS" "SERVER_JVMFLAGS") }}{{ $flags = concat $flags $words }}{{ end -}}
-  {{- if eq .name "ZOO_CFG_EXTRA" }}{{ $lines = $words }}{{ end -}}
+  {{- if eq .name "ZOO_CFG_EXTRA" }}{{ $lines = $words }}
+  {{- else if hasPrefix "ZOO_CFG_" .name -}}
+    {{- /* A value from a Secret or a ConfigMap is unknown here, and counts as set. */ -}}
+    {{- $value := empty .valueFrom | ternary (join "" $words) "unknown" -}}
+    {{- $variables = append $variables (print (trimPrefix "ZOO_CFG_" .name | replace "_" ".") "=" $value) -}}
+  {{- end -}}
 {{- end -}}
 {{- $settings := dict -}}
-{{- range concat $flags $lines -}}
+{{- range concat $flags $variables $lines -}}
   {{- $pair := trimPrefix "-Dzookeeper." . | splitn "=" 2 -}}
   {{- $_ := set $settings $pair._0 ($pair._1 | default "") -}}
 {{- end -}}

@@ -49,7 +49,8 @@ type Options struct {
 	Since   time.Time     // a full backup begins at the last snapshot written before it, or else at the oldest
 	Alive   time.Time     // the LastAlive of the server's previous run
 
-	source *manifest.Manifest // From sets it if the files are a backup themselves
+	source   *manifest.Manifest // From sets it if the files are a backup themselves
+	subtrees []string           // From sets it if the files have a record of acl.subtrees
 }
 
 // From makes files the source. It refuses a backup with a flaw, and a data directory that is known to lack its logs.
@@ -68,6 +69,7 @@ func (o *Options) From(ctx context.Context, files *past.Files) error {
 		return err
 	}
 	o.source = report.Manifest
+	o.subtrees, _ = files.RecordedSubtrees(ctx) // without a record, the backup says that the list is unknown
 	return report.Err()
 }
 

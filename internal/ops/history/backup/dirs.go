@@ -70,7 +70,7 @@ func checkTarget(dir string) error {
 	}
 	dir = filepath.Join(dir, versionDir)
 	entries, err := os.ReadDir(dir)
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return datadir.BeginHistoryReplaces(e.Name()) })
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return datadir.BeginHistoryAccepts(e.Name()) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

@@ -25,9 +25,10 @@ type plan struct {
 	toRead int64   // Bytes without the headers of logs
 
 	// For the manifest.
-	keepFor time.Duration
-	alive   time.Time
-	until   time.Time
+	keepFor  time.Duration
+	subtrees []string
+	alive    time.Time
+	until    time.Time
 }
 
 func (r *run) plan(have end) (*plan, error) {
@@ -47,6 +48,7 @@ func (r *run) plan(have end) (*plan, error) {
 	snapshots := s.bases(have.zxid, after, last)
 	logsJoin := found.Relation == evidence.Same && after <= have.zxid
 	p := &plan{Result: Result{Full: !logsJoin, First: have.zxid, Last: last}, keepFor: r.KeepFor}
+	p.subtrees = r.subtrees
 	if p.Full {
 		if have.marks != nil { // only archives cross a gap
 			return nil, fmt.Errorf("%w, which ends at %s", ErrGap, have.zxid)

@@ -115,6 +115,7 @@ func (r *Report) merge(m *Manifest) {
 	}
 	if m.Last > r.Last || m.Last == r.Last && m.Time.After(r.Time) {
 		r.Last, r.Time, r.Alive, r.Until, r.Marks = m.Last, m.Time, m.Alive, m.Until, m.Marks
+		r.Subtrees = m.Subtrees
 	}
 	for _, f := range m.Files {
 		if have, _ := r.File(f.Name); have.SHA256 != f.SHA256 {

@@ -41,6 +41,8 @@ type Manifest struct {
 	Files []File            `json:"files"`
 	// KeepSeconds is the --keep-for of the last run of a chain; 0 if it had none, or was of an earlier version.
 	KeepSeconds int64 `json:"keep_seconds,omitempty"`
+	// Subtrees is the server's record of acl.subtrees at the last run; nil if it had no record.
+	Subtrees []string `json:"subtrees,omitzero"`
 }
 
 // LastAlive returns the last time at which the server is not known to have been stopped. Runs on the files of a stopped
