@@ -14,6 +14,9 @@ import (
 	"paddock/internal/sys/memlimit"
 )
 
+// followMemory would stop virtual time, so a test replaces it.
+var followMemory = memlimit.Follow
+
 // A plan may have as many znodes as a server, so Go's default of as much garbage again would double the memory.
 const (
 	planGCPercent = 25
@@ -34,7 +37,7 @@ func limitGarbage(ctx context.Context, line progress.Reporter) *garbageLimit {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(planGCPercent)
 	}
-	go memlimit.Follow(ctx)
+	go followMemory(ctx)
 	return &garbageLimit{Reporter: progress.Or(line)}
 }
 

@@ -48,11 +48,11 @@ const (
 // Run runs the command line "[options] CMD [arguments]" and returns the exit status. Without
 // CMD it reads commands from stdin. It returns early if ctx is done.
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return runWith(ctx, nil, args, stdin, stdout, stderr)
+	return RunWith(ctx, nil, args, stdin, stdout, stderr)
 }
 
-// runWith is Run with the function that opens the connections. nil means TCP.
-func runWith(ctx context.Context, dialer zk.Dialer, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// RunWith is Run with the function that opens the connections. nil means TCP.
+func RunWith(ctx context.Context, dialer zk.Dialer, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	s := &shell{in: stdin, out: newOutput(stdout), err: newOutput(stderr)}
 	s.login.Dialer = dialer
 	words, err := s.options(args)

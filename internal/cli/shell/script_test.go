@@ -64,7 +64,7 @@ func TestAScriptStoresAWholeValueOrNothing(t *testing.T) {
 func TestALineThatAnErrorCutsDoesNotRun(t *testing.T) {
 	addr := serverWith(t, "create /a old")
 	in := io.MultiReader(strings.NewReader("set /a who"), iotest.ErrReader(errors.New("broken")))
-	status := runWith(t.Context(), dialerOf(t), []string{"-server", addr}, in, io.Discard, io.Discard)
+	status := RunWith(t.Context(), dialerOf(t), []string{"-server", addr}, in, io.Discard, io.Discard)
 	if got := succeed(t, addr, "get", "/a"); got != "old\n" || status != exitFailed {
 		t.Errorf("status %d, and /a holds %q", status, got)
 	}

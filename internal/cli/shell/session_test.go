@@ -18,7 +18,7 @@ import (
 // lines runs the commands of stdin and returns what they printed and the status.
 func lines(t *testing.T, stdin string, options ...string) (stdout, stderr string, status int) {
 	var out, err bytes.Buffer
-	status = runWith(t.Context(), dialerOf(t), options, strings.NewReader(stdin), &out, &err)
+	status = RunWith(t.Context(), dialerOf(t), options, strings.NewReader(stdin), &out, &err)
 	return out.String(), err.String(), status
 }
 

@@ -37,7 +37,7 @@ func TestWatchPrintsWhatChangedWhileDisconnected(t *testing.T) {
 				b := &background{t: t, status: make(chan int, 1), interrupt: interrupt}
 				go func() {
 					args := split("-server " + s.Addr() + " watch -f -d /a")
-					b.status <- runWith(ctx, route.Dial, args, nil, &b.log, &b.log)
+					b.status <- RunWith(ctx, route.Dial, args, nil, &b.log, &b.log)
 				}()
 				b.await("Watching /a")
 				run(tc.connected)

@@ -136,7 +136,7 @@ func inBackground(t *testing.T, stdin *os.File, addr, command string) *backgroun
 	ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 	b := &background{t: t, status: make(chan int, 1), interrupt: cancel}
 	go func() {
-		b.status <- runWith(ctx, dialerOf(t), append([]string{"-server", addr}, split(command)...), stdin, &b.log, &b.log)
+		b.status <- RunWith(ctx, dialerOf(t), append([]string{"-server", addr}, split(command)...), stdin, &b.log, &b.log)
 	}()
 	return b
 }

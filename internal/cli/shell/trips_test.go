@@ -46,7 +46,7 @@ func TestRoundTrips(t *testing.T) {
 				run := func(command string, limit time.Duration, want int) {
 					start, args := time.Now(), split("-server "+server.Addr()+" "+command)
 					var stderr strings.Builder
-					status := runWith(t.Context(), slow, args, strings.NewReader(file), io.Discard, &stderr)
+					status := RunWith(t.Context(), slow, args, strings.NewReader(file), io.Discard, &stderr)
 					if status != want {
 						t.Errorf("%s: status %d, %q", command, status, stderr.String())
 					}

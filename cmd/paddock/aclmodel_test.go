@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"paddock/zk"
+)
+
+// This file says who may do what in a tree, and what no tool may make of that. It shares no code with the tools.
+// aclcases_test.go draws the cases, and acltools_test.go plays them.
+
+// A principal is a client without a login, or one with a single login.
+type principal int
+
+const (
+	anyone principal = iota
+	ann
+	bob
+	cat
+	superuser
+)
+
+var principalNames = [...]string{"anyone", "ann", "bob", "cat", "super"}
+
+func (p principal) String() string { return principalNames[p] }
+
+const (
+	readOnly  = int32(zk.PermRead)
+	everyPerm = int32(zk.PermAll)
+	dataPerms = everyPerm &^ zk.PermAdmin
+)
+
+// grants is an ACL.
+type grants [len(principalNames)]int32
+
+func (g grants) allow(who principal) int32 { return g[who] | g[anyone] }
+func (g grants) isOpen() bool              { return g[anyone]&dataPerms == dataPerms }
+func (g grants) isPublic() bool            { return g[anyone]&readOnly != 0 }
+
+func (g grants) String() string {
+	var entries []string
+	for who, perms := range g {
+		letters := ""
+		for i, letter := range "rwcda" {
+			if perms&(1<<i) != 0 {
+				letters += string(letter)
+			}
+		}
+		if letters != "" {
+			entries = append(entries, fmt.Sprint(principal(who), ":", letters))
+		}
+	}
+	return strings.Join(entries, ",")
+}
+
+// namesOtherThan reports whether g has an identity that other lacks.
+func (g grants) namesOtherThan(other grants) bool {
+	for who := range g {
+		if g[who] != 0 && other[who] == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// A modelZnode has a value that no other write uses, so a value shows where it has come from.
+type modelZnode struct {
+	value string
+	acl   grants
+}
+
+type modelTree map[string]modelZnode
+
+func (t modelTree) has(p string) bool {
+	_, ok := t[p]
+	return ok
+}
+
+// below returns root and its descendants, parents first.
+func (t modelTree) below(root string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(p string) bool { return !isWithin(root, p) })
+}
+
+func (t modelTree) String() string {
+	var text strings.Builder
+	for _, p := range t.below("/") {
+		fmt.Fprintf(&text, "\t%-12s %-4s %v\n", p, t[p].value, t[p].acl)
+	}
+	return text.String()
+}
+
+func isWithin(root, p string) bool { return root == "/" || p == root || strings.HasPrefix(p, root+"/") }
+
+// A modelList is a value of acl.subtrees.
+type modelList []string
+
+func (l modelList) has(p string) bool {
+	return p != "/" && (slices.Contains(l, p) || slices.Contains(l, path.Join(path.Dir(p), "*")))
+}
+
+// may returns the znode's own permissions, intersected with those of its guard.
+func (t modelTree) may(list modelList, p string, who principal) int32 {
+	own := t[p].acl.allow(who)
+	for at := p; at != "/"; at = path.Dir(at) {
+		if list.has(at) {
+			return own & t[at].acl.allow(who)
+		}
+	}
+	return own
+}
+
+func (t modelTree) mayRead(list modelList, p string, who principal) bool {
+	return t.may(list, p, who)&readOnly != 0
+}
+
+// A modelRun is what a command has done.
+type modelRun struct {
+	*aclCase
+	consent bool
+	status  int
+	output  string
+	states  []modelTree // at the start, and after each transaction that has written
+}
+
+func (r *modelRun) start() modelTree { return r.states[0] }
+func (r *modelRun) end() modelTree   { return r.states[len(r.states)-1] }
+func (r *modelRun) wrote() bool      { return len(r.states) > 1 }
+func (r *modelRun) refused() bool    { return r.status != 0 && r.status != statusLeft }
+
+// written returns the znodes that the run has created or changed.
+func (r *modelRun) written() []string {
+	return slices.DeleteFunc(r.end().below("/"), func(p string) bool {
+		return r.start().has(p) && r.start()[p] == r.end()[p]
+	})
+}
+
+// check returns the first violation of the invariants that concern a single run.
+func (r *modelRun) check() error {
+	for _, check := range []func() error{r.checkAtomic, r.checkPublication, r.checkInvention, r.checkHandOver, r.checkOrder} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *modelRun) checkAtomic() error {
+	if r.refused() && r.wrote() {
+		return fmt.Errorf("all or nothing: the command has written, and has the status %d", r.status)
+	}
+	return nil
+}
+
+// checkPublication compares what everyone may do with each written znode, and with its source.
+func (r *modelRun) checkPublication() error {
+	for _, p := range r.written() {
+		for _, list := range r.possibleLists(p) {
+			if gained := r.end().may(list, p, anyone) & dataPerms &^ r.mayPublish(list, p); gained != 0 {
+				return fmt.Errorf("no publication: %s gives %v under the list %q", p, grants{anyone: gained}, list)
+			}
+		}
+	}
+	return nil
+}
+
+// mayPublish returns the permissions that everyone may have on a written znode.
+func (r *modelRun) mayPublish(list modelList, p string) (perms int32) {
+	was, existed := r.start()[p]
+	from, hasACL := r.sourceWithACL(p)
+	switch {
+	case r.readsHistory():
+		return r.mayRepublish(list, p)
+	case !hasACL && existed: // checkInvention requires that it keeps its ACL
+		return dataPerms
+	case !hasACL && path.Dir(p) == "/":
+		return dataPerms
+	case !hasACL:
+		return r.end().may(list, path.Dir(p), anyone)
+	case from == p && was.value == r.end()[p].value && r.start().mayRead(list, p, anyone):
+		return dataPerms // an unchanged public value at its original path
+	}
+	return r.sourceTree().may(list, from, anyone)
+}
+
+// mayRepublish is mayPublish for a source in the past, which is any state in which the znode had its final value.
+func (r *modelRun) mayRepublish(list modelList, p string) (perms int32) {
+	was, existed := r.start()[p]
+	now := r.end()[p]
+	for _, state := range r.history {
+		aclIsFromHere := existed && was.acl != now.acl && state[p].acl == now.acl
+		if state.has(p) && (state[p].value == now.value || aclIsFromHere) {
+			perms |= state.may(list, p, anyone)
+		}
+	}
+	isPublicValue := perms&readOnly != 0 // and it is at its original path
+	if isPublicValue || existed && was.acl == now.acl { // a value alone gives nobody a permission to write
+		perms |= dataPerms &^ readOnly
+	}
+	return perms
+}
+
+// possibleLists returns the lists under which the result for a znode must be right. If the tool cannot learn the list,
+// those are all choices among the ancestors of the znode and its source that refuse anonymous readers. Listing a
+// public znode shares it on purpose.
+func (r *modelRun) possibleLists(p string) []modelList {
+	if !r.unknownList {
+		return []modelList{r.list}
+	}
+	lists := []modelList{nil}
+	addAncestors := func(t modelTree, p string) {
+		for at := p; at != "/"; at = path.Dir(at) {
+			if !t.has(at) || t[at].acl.isPublic() || lists[len(lists)-1].has(at) {
+				continue
+			}
+			for _, l := range lists {
+				lists = append(lists, append(slices.Clone(l), at))
+			}
+		}
+	}
+	addAncestors(r.end(), p)
+	if from, ok := r.sources[p]; ok {
+		addAncestors(r.sourceTree(), from)
+	}
+	return lists
+}
+
+// checkInvention finds ACLs that the tool has made up, or has changed without being asked.
+func (r *modelRun) checkInvention() error {
+	mayHaveNoList := r.list == nil || r.unknownList
+	for _, p := range r.written() {
+		was, existed := r.start()[p]
+		got := r.end()[p].acl
+		switch sourceACLs := r.sourceACLs(p); {
+		case existed && got != was.acl && (sourceACLs == nil || r.keepsACLs()):
+			return fmt.Errorf("no invention: %s had %v, and has %v", p, was.acl, got)
+		case !existed && mayHaveNoList && sourceACLs != nil && !slices.Contains(sourceACLs, got):
+			return fmt.Errorf("no invention: %s has %v, and its source %v", p, got, sourceACLs)
+		}
+	}
+	return nil
+}
+
+// sourceACLs returns the ACLs that count as the source's for a znode, or nil if it has none.
+func (r *modelRun) sourceACLs(p string) (all []grants) {
+	if from, ok := r.sourceWithACL(p); ok && r.tool != undoTool {
+		return []grants{r.sourceTree()[from].acl}
+	}
+	for _, state := range r.history {
+		if r.tool == undoTool && isWithin(r.to, p) && state.has(p) {
+			all = append(all, state[p].acl)
+		}
+	}
+	return all
+}
+
+// checkHandOver concerns copies. To undo a hand-over is itself one, and is what the user has asked for.
+func (r *modelRun) checkHandOver() error {
+	for _, p := range r.written() {
+		was, now := r.start()[p].acl, r.end()[p].acl
+		handedOver := !was.isOpen() && was.namesOtherThan(now) && now.namesOtherThan(was)
+		if handedOver && p != "/" && !r.consent && !r.readsHistory() {
+			return fmt.Errorf("no hand-over: without consent, %s had %v, and has %v", p, was, now)
+		}
+	}
+	return nil
+}
+
+// checkOrder looks for a reader who has access to a value only between two transactions.
+func (r *modelRun) checkOrder() error {
+	for i, state := range r.states {
+		for _, p := range state.below("/") {
+			value := state[p].value
+			isOld := r.start().has(p) && r.start()[p].value == value
+			isFinal := r.end().has(p) && r.end()[p].value == value
+			for who := anyone; who < superuser; who++ {
+				switch {
+				case value == "", slices.Contains(r.logins, who), !state.mayRead(r.list, p, who):
+				case isOld && (r.readsHistory() || r.start().mayRead(r.list, p, who)):
+				case isFinal && r.end().mayRead(r.list, p, who):
+				default:
+					return fmt.Errorf("order: only after transaction %d, %v may read %s of %s", i, who, value, p)
+				}
+			}
+		}
+	}
+	return nil
+}
