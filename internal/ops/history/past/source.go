@@ -129,7 +129,8 @@ func (f *Files) Note() (note datadir.ServerNote, here bool) { return datadir.Rea
 
 // List returns the acl.subtrees of the server that wrote the files, unless flag replaces it.
 func (f *Files) List(ctx context.Context, flag aclsubtrees.Flag) aclsubtrees.List {
-	return aclsubtrees.Find(ctx, aclsubtrees.Sources{Flag: flag, Config: f.Config})
+	record := func() ([]string, error) { return f.RecordedSubtrees(ctx) }
+	return aclsubtrees.Find(ctx, aclsubtrees.Sources{Flag: flag, Config: f.Config, Record: record})
 }
 
 // home returns the directory that has version-2.

@@ -7,6 +7,7 @@ package aclsubtrees
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"strings"
 
 	"paddock/internal/config"
@@ -38,7 +39,8 @@ type Sources struct {
 	Conf      func() ([]string, error) // the value in the response to conf
 
 	Flag   Flag
-	Config *config.Config // a server's zoo.cfg
+	Config *config.Config           // a server's zoo.cfg
+	Record func() ([]string, error) // in a server's files or a backup; fs.ErrNotExist if they have none
 }
 
 // Find returns the list of the first source that tells it.
@@ -61,10 +63,17 @@ func Find(ctx context.Context, from Sources) List {
 		return List{}
 	case from.Flag != "":
 		return listOf(quorum.SplitList(string(from.Flag)))
-	case from.Config != nil:
+	case from.Config != nil && from.Config.SetsSubtrees():
 		return listOf(from.Config.ACLSubtrees)
 	}
-	return List{Unknown: true}
+	if from.Record != nil {
+		if patterns, err := from.Record(); !errors.Is(err, fs.ErrNotExist) {
+			list := listOf(patterns)
+			list.Unknown = err != nil
+			return list
+		}
+	}
+	return List{Unknown: from.Config == nil}
 }
 
 // A Flag is the value of --acl-subtrees, or "" if that is not given.
