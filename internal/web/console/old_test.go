@@ -86,12 +86,12 @@ func TestOldServerGetsOnlyRequestsThatItKnows(t *testing.T) {
 		c.Do("DELETE", "/znodes/v1/a?recursive=true", nil).Want(501, "3.6 or later")
 		c.Do("POST", "/api/v1/copy", object{"path": "/a", "target": "/b"}).Want(409, "3.7 or later")
 		c.Do("POST", "/api/v1/move", object{"path": "/a", "target": "/b"}).Want(409, "3.7 or later")
-		c.Do("POST", "/api/v1/history/undo", object{"path": "/gone", "since": since}).Want(409, "3.7 or later")
 
 		c.Get("/api/v1/children?path=/many").Want(200, `"total":1000`)
 		c.Get("/api/v1/locks?path=/").Want(200, `"locks":[]`)
 		c.Get("/api/v1/space?path=/").Want(200, `"/many"`)
 		c.Get("/api/v1/history?path=/gone").Want(200, `"/gone/b"`)
+		c.Do("POST", "/api/v1/history/undo", object{"path": "/gone", "since": since}).Want(200, "2 znodes created")
 		c.Do("POST", "/api/v1/copy", object{"path": "/a", "target": "/b", "noAcl": true}).Want(200)
 		c.Do("POST", "/api/v1/delete", object{"path": "/a"}).Want(200)
 	})

@@ -21,7 +21,7 @@ func TestUndoOfAListedZnode(t *testing.T) {
 			before, since := s.read("/shop"), s.now()
 			s.must(s.c.DeleteAll(s.ctx, "/shop"))
 
-			p, err := NewPlan(s.ctx, s.session(s.connect("ops:pw")), s.deleted("/shop", since), Options{Digests: []string{"ops:pw"}})
+			p, err := NewPlan(s.ctx, s.knowing("ops:pw").session(s.connect("ops:pw")), s.deleted("/shop", since), Options{})
 			s.must(err)
 			s.must(p.Apply(s.ctx))
 			after := s.read("/shop")

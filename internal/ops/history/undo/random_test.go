@@ -82,7 +82,8 @@ func (w *witness) change(steps int) {
 
 // finish interrupts a first run at a random write. A second must finish, and leave nothing for a third.
 func (w *witness) finish(target func() *Target) {
-	opt := Options{MaxRequest: []int{1, 300, 1000, subtree.MaxRequest}[w.rng.IntN(4)], Digests: ann}
+	opt := Options{MaxRequest: []int{1, 300, 1000, subtree.MaxRequest}[w.rng.IntN(4)]}
+	w.digests = ann
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	var left atomic.Int64
@@ -97,7 +98,7 @@ func (w *witness) finish(target func() *Target) {
 			}
 		}
 	}}))
-	p, err := NewPlan(ctx, s.session(c), target(), opt)
+	p, err := NewPlan(ctx, w.session(c), target(), opt)
 	w.must(err)
 	w.noteGuards(p)
 	left.Store(int64(w.rng.IntN(p.Transactions() + 1)))
@@ -164,12 +165,7 @@ func TestRandomHistories(t *testing.T) {
 				w.look()
 				w.change(60)
 				if command == "undo" {
-					w.finish(func() *Target {
-						target := w.deleted(w.root, moment)
-						// Without a zoo.cfg, undo assumes acl.subtrees, and leaves what that would protect.
-						target.listed = func(string) bool { return false }
-						return target
-					})
+					w.finish(func() *Target { return w.deleted(w.root, moment) })
 					w.compare(maps.Clone(w.last))
 				} else {
 					w.finish(func() *Target { return w.at(w.root, moment) })

@@ -30,7 +30,7 @@ func TestServerRemovesAContainerDuringAnUndo(t *testing.T) {
 					time.Sleep(time.Second) // for a sweep
 					return nil
 				}}))
-				p, err := NewPlan(s.ctx, s.session(slow), s.deleted(s.root, since), Options{MaxRequest: 1000, Digests: ann})
+				p, err := NewPlan(s.ctx, s.knowing(ann...).session(slow), s.deleted(s.root, since), Options{MaxRequest: 1000})
 				s.must(err)
 				err = p.Apply(s.ctx)
 				if child != zk.Ephemeral {

@@ -153,7 +153,7 @@ func compareWithTrees(t *testing.T, seed uint64) {
 				}
 			}
 			since := c.changes[from].Zxid
-			reader := new(visible.Archive).Reader(files, stranger, subtree.Rights{})
+			reader := new(visible.Archive).Reader(files, siteOf(t, stranger, subtree.Rights{}))
 			q := past.Query{Path: root, Since: past.AtZxid(since)}
 			page, err := reader.List(ctx, q, visible.Filter{}, visible.Limits{Changes: 1000, Transactions: 1000})
 			must(t, err)

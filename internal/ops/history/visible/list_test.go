@@ -55,7 +55,7 @@ func (s *agedSite) set(path string, n int) (zxids []proto.Zxid) {
 func (s *agedSite) reader() *visible.Reader {
 	s.read.Store(0)
 	files := &past.Files{DataDir: s.dir, Disk: vfs.Counted(s.Context(), vfs.OS, func(n int64) { s.read.Add(n) })}
-	return new(visible.Archive).Reader(files, s.stranger, subtree.Rights{})
+	return new(visible.Archive).Reader(files, siteOf(s.T, s.stranger, subtree.Rights{}))
 }
 
 // page returns the zxids of a page of ten changes, the oldest first.
@@ -96,7 +96,7 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 			t.Fatalf("the row has %v, %v", after, err)
 		}
 		check("a row")
-		_, err = s.reader().Value(t.Context(), "/busy", past.AtZxid(all[100]))
+		_, err = s.reader().RestoreValue(t.Context(), "/busy", past.AtZxid(all[100]))
 		must(t, err)
 		check("a value")
 	})
@@ -142,7 +142,7 @@ func TestOldPagesHeedLaterACLs(t *testing.T) {
 					t.Errorf("the page has %v, want %v", got, want)
 				}
 				_, _, rowErr := s.reader().Change(t.Context(), "/a/secret", last)
-				_, valueErr := s.reader().Value(t.Context(), "/a/secret", past.AtZxid(last))
+				_, valueErr := s.reader().RestoreValue(t.Context(), "/a/secret", past.AtZxid(last))
 				if !errors.Is(rowErr, zk.ErrNoAuth) || !errors.Is(valueErr, zk.ErrNoAuth) {
 					t.Errorf("the row gives %v, and the value %v", rowErr, valueErr)
 				}

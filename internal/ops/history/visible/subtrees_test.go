@@ -8,10 +8,13 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/history/undo"
 	"paddock/internal/ops/history/visible"
+	"paddock/internal/ops/probe/words"
+	"paddock/internal/ops/znodes/dial"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/security/acl"
 	"paddock/internal/test/testnet"
@@ -126,7 +129,7 @@ func TestUndoOfAParentBelowAListedZnode(t *testing.T) {
 		must(t, err)
 		files, err := past.Locate(server.DataDir())
 		must(t, err)
-		r := new(visible.Archive).Reader(files, server.Connect(), subtree.Rights{})
+		r := new(visible.Archive).Reader(files, siteOf(t, server.Connect(), subtree.Rights{}))
 		r.Subtrees = acl.NewSubtrees([]string{"/*", "/shop/a/public"})
 		_, err = r.Undo(ctx, past.Query{Path: "/shop/a/public", Since: past.AtZxid(since)}, undo.Kinds{}, false)
 		if !errors.Is(err, zk.ErrNoAuth) {
@@ -149,13 +152,13 @@ func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) 
 	open := func(context.Context) (*past.Files, error) { return past.Locate(s.dir) }
 	files, err := open(ctx)
 	must(t, err)
-	r := new(visible.Archive).Reader(files, c, rights)
+	r := new(visible.Archive).Reader(files, siteOf(t, c, rights))
 	r.Subtrees = listed
 	ways := map[string]bool{}
 	for _, path := range []string{s.top + "/a", s.top + "/never"} {
 		_, _, err = r.Znode(ctx, path, then)
 		ways["the znode "+path] = !errors.Is(err, zk.ErrNoAuth)
-		_, err = r.Value(ctx, path, then)
+		_, err = r.RestoreValue(ctx, path, then)
 		ways["the value of "+path] = !errors.Is(err, zk.ErrNoAuth)
 	}
 	_, _, err = r.Change(ctx, s.top+"/a", s.written)
@@ -182,4 +185,10 @@ func (s pastStory) waysToSee(t *testing.T, c *zk.Client, rights subtree.Rights) 
 	remembered, _ := follower.Recent(scope, s.since)
 	ways["the recent changes"] = len(zxidsOf(t, scope, remembered)) > 0
 	return ways
+}
+
+func siteOf(t *testing.T, c *zk.Client, rights subtree.Rights) *subtree.Site {
+	site := subtree.NewSite(c, new(dial.Login), words.Client{Timeout: time.Minute, Dial: testnet.NetDial(t)})
+	site.Rights = rights
+	return site
 }

@@ -131,7 +131,8 @@ func TestSubtreesWithoutConf(t *testing.T) {
 
 func TestSubtreesBesideApachesServer(t *testing.T) {
 	apache := &server{name: "apache", live: live{up: true, Srvr: words.Srvr{Mode: "observer"}}}
-	e := &exam{servers: []*server{{name: "stopped", cfg: &config.Config{ACLSubtrees: []string{"/*"}}}, apache}}
+	e := &exam{servers: []*server{{name: "stopped", cfg: &config.Config{ACLSubtrees: []string{"/*"},
+		Given: map[string]config.Given{"acl.subtrees": {}}}}, apache}}
 	e.checkSubtrees()
 	if f := e.report.Findings; len(f) != 1 || f[0].Level != failure || f[0].Server != "apache" {
 		t.Errorf("%+v", f)
