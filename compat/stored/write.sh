@@ -328,6 +328,17 @@ write_export_fields() {
 	stop one
 }
 
+# Without a zoo.cfg and the server's record, the files do not tell whether /app is listed.
+write_export_list_unknown() {
+	cd "$work"
+	serve one --port "${Z#*:}" --data-dir unknown
+	wait_for serves
+	printf '%s\n' "create /app one auth::cdrwa" "create /app/canary ace" | cli -auth digest:ann:secret -stop-on-error
+	stop one
+	rm unknown/version-2/.paddock.subtrees
+	paddock export --from unknown /app >"$out/list-unknown.json"
+}
+
 for part in "${@:3}"; do
 	"write_$part"
 done

@@ -35,7 +35,7 @@ var descriptions = map[string]string{
 	"sync":                 "Waits until the server has caught up with the leader.",
 	"version":              "Prints the shell's version.",
 	"whoami":               "Lists the session's identities.",
-	"cp":                   "Copies a subtree. `-n` is a dry run; `-f` overwrites and `-k` keeps znodes that differ. `--prune` deletes what the source lacks. `--no-acl` omits ACLs. `--max-raise` limits counter increases. `--no-counters` omits the sequence counters, or with `--max-raise` only those that cannot be kept.",
+	"cp":                   "Copies a subtree. `-n` is a dry run; `-f` overwrites and `-k` keeps znodes that differ. `--prune` deletes what the source lacks. `--no-acl` uses the target's ACLs. `--yes` confirms a warning. `--max-raise` limits counter increases. `--no-counters` omits the sequence counters, or with `--max-raise` only those that cannot be kept.",
 	"diff":                 "Compares an export with the live tree. `--no-acl` ignores ACLs. Exits with 1 if they differ, and 2 on error.",
 	"du":                   "Prints the size and znode count of each subtree; `-d` limits the depth.",
 	"edit":                 "Opens the data in an editor; `-b` accepts binary data.",

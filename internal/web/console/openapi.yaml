@@ -704,7 +704,7 @@ paths:
                 path: { type: string }
                 target: { type: string, description: The path of the copy. }
                 existing: { $ref: "#/components/schemas/Existing" }
-                noAcl: { type: boolean, description: "New znodes get an open ACL, and others keep their ACL." }
+                noAcl: { type: boolean, description: "New znodes get their parent's ACL, and others keep theirs." }
                 prune: { type: boolean, description: Also delete the znodes that the source lacks. }
                 noCounters: { type: boolean, description: "Do not keep sequence counters, so numbers may repeat." }
                 dropHighCounters: { type: boolean, description: "Drop the counters that cannot be kept, instead of refusing." }
@@ -1557,7 +1557,7 @@ components:
       default: refuse
     Fingerprint:
       type: string
-      description: That of a dry run. With it, nothing is written unless the changes are still the same, and hit the same znodes.
+      description: That of a dry run. With it, nothing is written unless the changes are still the same, and hit the same znodes. A plan whose warnings need consent is refused without it.
     Plan:
       type: object
       required: [dryRun, summary, total, changes, warnings, fingerprint]

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
 
@@ -17,8 +18,8 @@ func (s *site) selected(q past.Query, kinds Kinds) *Target {
 }
 
 func TestCreatedParentWaitsWithAnExposedChild(t *testing.T) {
-	onAnyServer(t, func(t *testing.T) {
-		s := newSite(t)
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newPrivateSite(t, map[string]string{"acl.subtrees": "/undo-0000000000/dir"})
 		dir, child := s.root+"/dir", s.root+"/dir/child"
 		s.do(zk.CreateOp(dir, nil, own(zk.PermAll), 0), create(child, "secret"))
 		q, colleague := past.Query{Path: s.root, Since: s.now(), Who: only(s)}, s.anonymous()

@@ -3,10 +3,14 @@
 package undo
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"testing"
 
+	"paddock/internal/ops/history/past"
+	"paddock/internal/ops/progress"
+	"paddock/internal/security/acl"
 	"paddock/internal/test/testnet"
 	"paddock/zk"
 )
@@ -57,5 +61,82 @@ func TestRollbackWarnsOnlyIfItOpensAZnode(t *testing.T) {
 		closed := s.now()
 		s.apply(s.at("/shop", open), Options{}, warnReopened+": /shop")
 		s.apply(s.at("/shop", closed), Options{})
+	})
+}
+
+func TestRestoringWithdrawnAccessNeedsConsent(t *testing.T) {
+	bob := zk.ACL{Perms: zk.PermRead, Scheme: "digest", ID: "bob:" + acl.DigestHashes([]byte("bob:pw"))[0]}
+	withBob := append(own(zk.PermAll), bob)
+	for name, tt := range map[string]struct {
+		listed           string
+		then, now, child []zk.ACL
+		want             bool
+	}{
+		"closed since":          {"", zk.OpenACL, own(zk.PermAll), zk.OpenACL, true},
+		"and listed":            {"/shop", zk.OpenACL, own(zk.PermAll), zk.OpenACL, false},
+		"a closed child":        {"", zk.OpenACL, own(zk.PermAll), own(zk.PermAll), false},
+		"a revoked login":       {"", withBob, own(zk.PermAll), withBob, true},
+		"no digest remains":     {"", withBob, []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}}, withBob, true},
+		"the hashes are hidden": {"", withBob, append(own(zk.PermAll&^zk.PermAdmin), bob), []zk.ACL{bob}, false},
+		"no change":             {"", own(zk.PermAll), own(zk.PermAll), zk.OpenACL, false},
+	} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := newPrivateSite(t, map[string]string{"acl.subtrees": tt.listed}).knowing(ann...)
+			s.do(zk.CreateOp("/shop", nil, tt.then, 0), zk.CreateOp("/shop/db", nil, tt.child, 0))
+			since := s.now()
+			s.do(remove("/shop/db"), setACL("/shop", tt.now))
+			if p := s.plan(s.deleted("/shop/db", since), Options{}); (p.Concerns != nil) != tt.want {
+				t.Errorf("%s: the concerns are %v", name, p.Concerns)
+			}
+		})
+	}
+}
+
+// The mistake has replaced the reader bob by cat, in the ACL of the znode or in that of its listed parent.
+func TestOnlyCommonReadersHaveAccessWhileValuesReturn(t *testing.T) {
+	reader := func(name string) []zk.ACL {
+		id := name + ":" + acl.DigestHashes([]byte(name + ":pw"))[0]
+		return append(own(zk.PermAll), zk.ACL{Perms: zk.PermRead, Scheme: "digest", ID: id})
+	}
+	for _, at := range []string{"/shop", "/shop/db"} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := newPrivateSite(t, map[string]string{"acl.subtrees": "/shop"}).knowing(ann...)
+			s.do(create("/shop", ""), create("/shop/db", "bob's"), setACL(at, reader("bob")))
+			want, _ := s.stored(at)
+			since := s.now()
+			s.do(setACL(at, reader("cat")), set("/shop/db", "cat's"))
+			find := func() *Target {
+				q := past.Query{Path: "/shop", Since: since, Who: only(s)}
+				target, err := Find(s.ctx, s.files(), q, Kinds{Values: true, ACLs: true})
+				s.must(err)
+				return target
+			}
+
+			operator := *s // another session, so that its writes are not selected
+			operator.c = s.connect(ann[0])
+			ctx, stop := context.WithCancel(s.ctx)
+			defer stop()
+			operator.plan(find(), Options{}).Plan.Apply(ctx, stopAtFirstWrite{progress.None, stop})
+			s.expect("/shop/db", "cat's", 1)
+			for _, login := range []string{"bob:pw", "cat:pw"} {
+				if _, _, err := s.connect(login).Get(s.ctx, "/shop/db"); !errors.Is(err, zk.ErrNoAuth) {
+					t.Errorf("%s: %s reads between the writes: %v", at, login, err)
+				}
+			}
+			operator.apply(find(), Options{})
+			s.expect("/shop/db", "bob's", 2)
+			s.expectACL(at, want)
+		})
+	}
+}
+
+func TestRefusalShowsNoACLFromTheFiles(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newPrivateSite(t, nil)
+		s.do(create("/shop", ""), create("/shop/db", ""), setACL("/shop", own(zk.PermAll)))
+		since := s.now()
+		s.do(remove("/shop/db"))
+		_, err := NewPlan(s.ctx, s.session(s.connect("bob:pw")), s.deleted("/shop/db", since), Options{})
+		s.expectError(err, "the ACL of /shop (unreadable)")
 	})
 }

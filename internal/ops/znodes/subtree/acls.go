@@ -41,10 +41,19 @@ func sameACL(a, b []zk.ACL) bool {
 // masked reports whether the server has hidden the hash of an entry.
 func masked(a zk.ACL) bool { return a.Scheme == acl.Digest && strings.HasSuffix(a.ID, ":x") }
 
+// sameIdentity compares only the user if a hash is masked. That suits a comparison of ACLs, but no permission check.
+func sameIdentity(a, b zk.ACL) bool {
+	if masked(a) || masked(b) {
+		a.ID, _, _ = strings.Cut(a.ID, ":")
+		b.ID, _, _ = strings.Cut(b.ID, ":")
+	}
+	return a.Scheme == b.Scheme && a.ID == b.ID
+}
+
 // grantedByName returns the permissions of the entries in list that have the identity of e.
 func grantedByName(list []zk.ACL, e zk.ACL) (perms int32) {
 	for _, a := range list {
-		if a.Scheme == e.Scheme && a.ID == e.ID {
+		if sameIdentity(a, e) {
 			perms |= a.Perms
 		}
 	}

@@ -5,7 +5,6 @@ package subtree
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"paddock/internal/security/acl"
 	"paddock/zk"
@@ -65,9 +64,6 @@ func (p *Copy) dispute(ctx context.Context, s *slot) []zk.ACL {
 	wanted := p.site.withLogins(ctx, s.want.ACL, existing)
 	if isOpen(wanted) {
 		wanted = s.above.source.list()
-	}
-	if slices.ContainsFunc(existing, masked) {
-		wanted = acl.Redact(wanted)
 	}
 	adds, removes := namesOthers(wanted, existing), namesOthers(existing, wanted)
 	isEdit := p.inPlace && adds != removes // someone has added or removed an identity in the file

@@ -43,7 +43,7 @@ export function aclCard(writable, saved) {
       limit.hidden = !znode.listedAncestor && !znode.subtreesUnknown;
       refill(limit, znode.listedAncestor
         ? ['Also limited by the ACL of ', h('span', { class: 'path' }, znode.listedAncestor), ', which acl.subtrees lists.']
-        : 'If acl.subtrees lists an ancestor, its ACL also applies. The console cannot tell, unless the servers whitelist conf.');
+        : 'If acl.subtrees lists an ancestor, its ACL also applies. The console cannot tell, unless it is started with --acl-subtrees.');
     },
   };
 }

@@ -36,7 +36,7 @@ function countersField() {
 /** Returns the fields that copy and import share. */
 function targetRules() {
   const existing = select({ refuse: 'Stop before the first write', keep: 'Keep it', overwrite: 'Overwrite it' }, 'refuse');
-  const withACL = checkbox('Include ACLs; otherwise new znodes get an open ACL', { checked: true });
+  const withACL = checkbox('Include ACLs; otherwise new znodes get their parent’s', { checked: true });
   const prune = checkbox('Delete znodes that the source lacks');
   const counters = countersField();
   return {
