@@ -45,13 +45,15 @@ type aclCase struct {
 	flags    []string
 	edit     fileEdit
 	edited   string // the path in the file that edit concerns
+	route    string // of the console's undo
+	undone   int    // the state in history whose transaction a route may undo alone
 
 	sources map[string]string // the path of each znode's source, by that of its target
 }
 
 func (c *aclCase) String() string {
-	return fmt.Sprintf("%s %q from %s to %s; console %t, logins %v, chroot %q, file %q %s, list %q, unknown %t",
-		c.tool, c.flags, c.from, c.to, c.console, c.logins, c.chroot, c.edit, c.edited, c.list, c.unknownList)
+	return fmt.Sprintf("%s %q from %s to %s; console %t %s, logins %v, chroot %q, file %q %s, list %q, unknown %t",
+		c.tool, c.flags, c.from, c.to, c.console, c.route, c.logins, c.chroot, c.edit, c.edited, c.list, c.unknownList)
 }
 
 func (c *aclCase) has(flag string) bool { return slices.Contains(c.flags, flag) }
@@ -75,7 +77,7 @@ func (c *aclCase) isValid() bool {
 	switch {
 	case c.unknownList, c.to == "/" && c.has("--prune"):
 		return false
-	case c.readsHistory(): // the console refuses where the commands leave a znode out
+	case c.readsHistory(): // the console refuses where undo leaves a znode out
 		return !c.console
 	case c.has("-f"), c.has("-k"):
 		return true
@@ -221,31 +223,41 @@ func (d *drawing) drawFile(c *aclCase) {
 
 func (d *drawing) drawPast(c *aclCase) {
 	c.to = c.from
-	if c.tool == undoTool {
+	d.change(c, d.IntN(8))
+	switch {
+	case c.tool == undoTool && c.console:
+		c.route = oneOf(d, "undo", "undo", "undo-transaction", "undo-acl")
+		c.flags = oneOf(d, nil, []string{"--values"})
+	case c.tool == undoTool:
 		c.flags = oneOf(d, nil, []string{"--values"}, []string{"--values", "--acls"},
 			[]string{"--values", "--acls", "--creates"})
 	}
-	if c.console {
-		c.flags = c.flags[:min(len(c.flags), 1)]
+
+	// This change gives the command something to do.
+	z := c.present()[c.to]
+	switch {
+	case c.route == "undo-acl":
+		c.flags = []string{"--acls"}
+		c.put(c.to, modelZnode{z.value, d.acl()})
+	case c.console && c.tool == restoreTool, c.has("--values") && d.oneIn(2):
+		c.put(c.to, modelZnode{d.value(), z.acl})
+	default:
+		c.delete(oneOf(d, c.sourceTree().below(c.to)...))
 	}
-	d.change(c, d.IntN(6))
-	if c.console && c.tool == restoreTool {
-		return
-	}
-	if c.present().has(c.to) { // so there is something to undo
-		d.delete(c, oneOf(d, c.sourceTree().below(c.to)...))
-	}
-	d.change(c, d.IntN(3))
+	c.undone = len(c.history) - 1
+	d.change(c, d.IntN(4))
 }
 
 // change adds n changes at, below and above the target to the history.
 func (d *drawing) change(c *aclCase, n int) {
 	for range n {
-		next := maps.Clone(c.present())
-		p := oneOf(d, slices.DeleteFunc(next.below("/"), func(p string) bool {
+		p := oneOf(d, slices.DeleteFunc(c.present().below("/"), func(p string) bool {
 			return !isWithin(c.to, p) && !isWithin(p, c.to)
 		})...)
-		z := next[p]
+		if guard := c.list.guard(p); d.oneIn(4) {
+			p = guard
+		}
+		z := c.present()[p]
 		switch kind := d.IntN(8); {
 		case p == "/":
 			continue
@@ -256,12 +268,17 @@ func (d *drawing) change(c *aclCase, n int) {
 		default:
 			p, z = path.Join(p, "z"+d.value()), modelZnode{d.value(), d.aclAt(1)}
 		}
-		next[p] = z
-		c.history = append(c.history, next)
+		c.put(p, z)
 	}
 }
 
-func (d *drawing) delete(c *aclCase, root string) {
+func (c *aclCase) put(p string, z modelZnode) {
+	next := maps.Clone(c.present())
+	next[p] = z
+	c.history = append(c.history, next)
+}
+
+func (c *aclCase) delete(root string) {
 	for _, p := range slices.Backward(c.present().below(root)) {
 		next := maps.Clone(c.present())
 		delete(next, p)

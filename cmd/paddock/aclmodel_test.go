@@ -104,15 +104,19 @@ func (l modelList) has(p string) bool {
 	return p != "/" && (slices.Contains(l, p) || slices.Contains(l, path.Join(path.Dir(p), "*")))
 }
 
-// may returns the znode's own permissions, intersected with those of its guard.
-func (t modelTree) may(list modelList, p string, who principal) int32 {
-	own := t[p].acl.allow(who)
+// guard returns the nearest listed znode at or above p, or else p.
+func (l modelList) guard(p string) string {
 	for at := p; at != "/"; at = path.Dir(at) {
-		if list.has(at) {
-			return own & t[at].acl.allow(who)
+		if l.has(at) {
+			return at
 		}
 	}
-	return own
+	return p
+}
+
+// may returns the znode's own permissions, intersected with those of its guard.
+func (t modelTree) may(list modelList, p string, who principal) int32 {
+	return t[p].acl.allow(who) & t[list.guard(p)].acl.allow(who)
 }
 
 func (t modelTree) mayRead(list modelList, p string, who principal) bool {
@@ -193,16 +197,31 @@ func (r *modelRun) mayRepublish(list modelList, p string) (perms int32) {
 	was, existed := r.start()[p]
 	now := r.end()[p]
 	for _, state := range r.history {
+		if r.tool == restoreTool && !r.console && r.consent {
+			state = r.withPresentAncestors(state)
+		}
 		aclIsFromHere := existed && was.acl != now.acl && state[p].acl == now.acl
 		if state.has(p) && (state[p].value == now.value || aclIsFromHere) {
 			perms |= state.may(list, p, anyone)
 		}
 	}
-	isPublicValue := perms&readOnly != 0 // and it is at its original path
+	isPublicValue := perms&readOnly != 0                // and it is at its original path
 	if isPublicValue || existed && was.acl == now.acl { // a value alone gives nobody a permission to write
 		perms |= dataPerms &^ readOnly
 	}
 	return perms
+}
+
+// withPresentAncestors returns state with today's znodes above the target. If a guard there has been opened since,
+// restore --path asks, and consent then puts the subtree below that guard as it is.
+func (r *modelRun) withPresentAncestors(state modelTree) modelTree {
+	state = maps.Clone(state)
+	for at := path.Dir(r.to); at != "/"; at = path.Dir(at) {
+		if r.start()[at].acl.isPublic() {
+			state[at] = r.start()[at]
+		}
+	}
+	return state
 }
 
 // possibleLists returns the lists under which the result for a znode must be right. If the tool cannot learn the list,
@@ -227,7 +246,18 @@ func (r *modelRun) possibleLists(p string) []modelList {
 	if from, ok := r.sources[p]; ok {
 		addAncestors(r.sourceTree(), from)
 	}
-	return lists
+	return slices.DeleteFunc(lists, func(l modelList) bool { return r.disproves(l, p) })
+}
+
+// disproves reports whether the session has read the source of a znode, although the list would have prevented that.
+func (r *modelRun) disproves(list modelList, p string) bool {
+	from, ok := r.sources[p]
+	if !ok || r.tool != cpTool && r.tool != mvTool {
+		return false
+	}
+	guard := r.start()[list.guard(from)].acl
+	admits := func(who principal) bool { return who == superuser || guard[who]&readOnly != 0 }
+	return !admits(anyone) && !slices.ContainsFunc(r.logins, admits)
 }
 
 // checkInvention finds ACLs that the tool has made up, or has changed without being asked.

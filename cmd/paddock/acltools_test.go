@@ -70,7 +70,7 @@ func TestToolsAgainstACLModel(t *testing.T) {
 // modelOutcomes must all occur. Otherwise, tools that refuse everything or close everything would pass.
 var modelOutcomes = []string{
 	"cp wrote", "mv wrote", "import wrote", "undo wrote", "restore wrote",
-	"console cp wrote", "console mv wrote", "console import wrote", "console undo wrote",
+	"console cp wrote", "console mv wrote", "console import wrote", "console undo wrote", "console restore wrote",
 	"wrote in a chroot", "wrote with two logins", "wrote without the list", "refused without the list",
 	"refused for permissions", "needed consent", "closed a copy", "removed a reader of a new value",
 }
@@ -92,7 +92,8 @@ type stage struct {
 
 	file         string     // for an import
 	since, until proto.Zxid // of the first and the last state of the history
-	tree         modelTree  // as of the transaction last
+	undoneZxid   proto.Zxid
+	tree         modelTree // as of the transaction last
 	last         proto.Zxid
 	fingerprint  string // of the console's last preview
 }
@@ -191,6 +192,9 @@ func (s *stage) writeHistory() {
 			must(s.t, err)
 		}
 		s.tree = next
+		if i == s.undone {
+			s.undoneZxid = c.LastZxid()
+		}
 		if i == 0 {
 			s.since = c.LastZxid()
 			s.export()
@@ -429,6 +433,9 @@ func (s *stage) consoleRequest() (route string, fields map[string]any) {
 		return "move", map[string]any{"path": s.inChroot(s.from), "target": to}
 	case restoreTool:
 		return "history/restore", map[string]any{"path": to, "at": s.since.String()}
+	}
+	if s.route != "undo" {
+		return "history/" + s.route, map[string]any{"path": to, "zxid": s.undoneZxid.String(), "earlier": true}
 	}
 	return "history/undo", map[string]any{
 		"path": to, "since": (s.since + 1).String(), "until": s.until.String(), "values": s.has("--values"),
