@@ -9,6 +9,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"paddock/zk"
 )
 
 type aclTool string
@@ -161,6 +163,9 @@ func drawCase(seed, index uint64) *aclCase {
 	c.logins = oneOf(d, []principal{superuser}, []principal{superuser}, []principal{superuser}, []principal{ann},
 		[]principal{ann}, []principal{ann, bob}, []principal{ann, bob}, []principal{bob}, nil)
 	c.from = d.znodeOf(c.sourceTree(), "/")
+	if d.oneIn(5) {
+		d.limitSession(c)
+	}
 	if c.readsHistory() {
 		d.drawPast(c)
 	} else {
@@ -174,6 +179,15 @@ func drawCase(seed, index uint64) *aclCase {
 		d.drawChroot(c)
 	}
 	return c
+}
+
+// limitSession makes ann a job to which a listed top-level znode denies one permission.
+func (d *drawing) limitSession(c *aclCase) {
+	c.list, c.logins = modelList{"/*"}, []principal{ann}
+	for _, name := range namesAt[0] {
+		lacks := oneOf[int32](d, zk.PermWrite, zk.PermCreate, zk.PermDelete, zk.PermAdmin, zk.PermAdmin)
+		c.sourceTree()["/"+name] = modelZnode{d.value(), grants{ann: everyPerm &^ lacks, bob: everyPerm}}
+	}
 }
 
 func (d *drawing) drawCopy(c *aclCase) {
@@ -190,6 +204,9 @@ func (d *drawing) drawCopy(c *aclCase) {
 	}
 	if c.tool == importTool {
 		d.drawFile(c)
+	}
+	if c.to == "" && d.oneIn(6) { // a sibling, so that a chroot can contain both
+		c.to = path.Join(path.Dir(c.from), "n")
 	}
 	for c.to == "" || c.tool != importTool && (isWithin(c.from, c.to) || isWithin(c.to, c.from)) {
 		c.to = oneOf(d, d.znodeOf(c.present(), "/"), d.znodeOf(c.present(), "/"), "/")
@@ -217,7 +234,7 @@ func (d *drawing) drawFile(c *aclCase) {
 	}
 	if d.oneIn(2) { // a deployment in place, after the server has drifted from the file
 		c.to = c.from
-		d.change(c, d.IntN(8))
+		d.change(c, d.IntN(12))
 	}
 }
 
@@ -290,7 +307,7 @@ func (c *aclCase) delete(root string) {
 func (d *drawing) drawChroot(c *aclCase) {
 	for at := c.to; at != "/"; at = path.Dir(at) {
 		containsSource := c.tool == importTool || c.readsHistory() || isWithin(at, c.from)
-		if c.present().has(at) && containsSource && d.oneIn(3) && !(c.readsHistory() && at == c.to) {
+		if c.present().has(at) && containsSource && d.oneIn(2) && !(c.readsHistory() && at == c.to) {
 			c.chroot = at
 			return
 		}

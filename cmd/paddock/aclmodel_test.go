@@ -196,7 +196,10 @@ func (r *modelRun) mayPublish(list modelList, p string) (perms int32) {
 func (r *modelRun) mayRepublish(list modelList, p string) (perms int32) {
 	was, existed := r.start()[p]
 	now := r.end()[p]
-	for _, state := range r.history {
+	for i, state := range r.history {
+		if isLast := i+1 == len(r.history) || !r.history[i+1].has(p); isLast && r.has("--acls") {
+			state = r.withRevertedGuard(state, list.guard(p))
+		}
 		if r.tool == restoreTool && !r.console && r.consent {
 			state = r.withPresentAncestors(state)
 		}
@@ -210,6 +213,18 @@ func (r *modelRun) mayRepublish(list modelList, p string) (perms int32) {
 		perms |= dataPerms &^ readOnly
 	}
 	return perms
+}
+
+// withRevertedGuard returns state without the changes to a guard's ACL, if the undo has reverted them. That opens the
+// last value of a deleted znode, just as it opens that of an existing one.
+func (r *modelRun) withRevertedGuard(state modelTree, guard string) modelTree {
+	first := r.history[0][guard].acl
+	if !state.has(guard) || !isWithin(r.to, guard) || r.end()[guard].acl != first {
+		return state
+	}
+	state = maps.Clone(state)
+	state[guard] = modelZnode{state[guard].value, first}
+	return state
 }
 
 // withPresentAncestors returns state with today's znodes above the target. If a guard there has been opened since,

@@ -46,7 +46,7 @@ func TestToolsAgainstACLModel(t *testing.T) {
 	must(t, err)
 	defer output.Close()
 
-	seed, cases, played := testutil.Seed(t), testutil.Sample(200, 2000), 0
+	seed, cases, played := testutil.Seed(t), testutil.Sample(300, 2000), 0
 	seen := map[string]int{}
 	for i := range cases {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestToolsAgainstACLModel(t *testing.T) {
 		return
 	}
 	for _, outcome := range modelOutcomes {
-		if seen[outcome] < cases/200 {
+		if seen[outcome] < cases/300 {
 			t.Errorf("only %d of %d cases have the outcome %q", seen[outcome], cases, outcome)
 		}
 	}
