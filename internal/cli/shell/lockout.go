@@ -60,7 +60,8 @@ func (s *shell) checkACL(ctx context.Context, path string, list []zk.ACL, needs 
 	return check.confirm(ctx)
 }
 
-// attended reports whether the shell may ask. A script must not stop at a question, even if it was started on a terminal.
+// attended reports whether the shell may ask.
+// A script must not stop at a question, even if it was started on a terminal.
 func (s *shell) attended() bool { return (s.interactive || s.typed) && s.err.terminal }
 
 func (s *shell) newACLCheck(needs int32) *aclCheck {

@@ -72,7 +72,8 @@ func PathsToDelete(ctx context.Context, site *Site, root string, line progress.R
 		return nil, &zk.Error{Op: "delete", Path: root, Code: zk.ErrBadArguments}
 	}
 	permits := newPermits(site)
-	paths, unlisted, err := listPaths(ctx, site.Client, root, Reading{ParentACL: true}, line, skipped, func(n *Node) error {
+	reading := Reading{ParentACL: true}
+	paths, unlisted, err := listPaths(ctx, site.Client, root, reading, line, skipped, func(n *Node) error {
 		err := permits.visit(ctx, n)
 		permits.need(ctx, zk.PermDelete, n.Path)
 		return err
