@@ -58,7 +58,7 @@ func TestVariableNames(t *testing.T) {
 	var fs flag.FlagSet
 	new(Resolver).Define(&fs, Session)
 	fs.VisitAll(func(f *flag.Flag) {
-		name, wanted := Variable(f.Name), f.Name != "auth" && f.Name != "timeout"
+		name, wanted := Variable(f.Name), f.Name != "auth" && f.Name != "timeout" && f.Name != "acl-subtrees"
 		if (name != "") != wanted || testutil.ConnectionVariable.MatchString(name) != wanted ||
 			injected.MatchString(name) {
 			t.Errorf("--%s has the variable %q", f.Name, name)
