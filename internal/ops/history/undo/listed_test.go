@@ -130,6 +130,34 @@ func TestOnlyCommonReadersHaveAccessWhileValuesReturn(t *testing.T) {
 	}
 }
 
+// Only /shop protected the open /shop/db. It was opened after /shop/db had got a closed ACL of its own.
+func TestUndoLeavesAnACLWhoseGuardIsOpenNow(t *testing.T) {
+	for _, deleted := range []bool{false, true} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := newPrivateSite(t, map[string]string{"acl.subtrees": "/shop"}).knowing(ann...)
+			s.do(create("/shop", ""), setACL("/shop", own(zk.PermAll)), create("/shop/db", "secret"))
+			since := s.now()
+			s.do(setACL("/shop/db", own(zk.PermAll)), setACL("/shop", zk.OpenACL))
+			if deleted {
+				s.do(remove("/shop/db"))
+			}
+			find := func() *Target {
+				q := past.Query{Path: "/shop/db", Since: since}
+				target, err := Find(s.ctx, s.files(), q, Kinds{Values: true, ACLs: true})
+				s.must(err)
+				return target
+			}
+			p := s.plan(find(), Options{})
+			if want := []Left{{"/shop/db", Exposed, "/shop"}}; !slices.Equal(p.Left(), want) || p.Summary().Total() > 0 {
+				t.Errorf("deleted %t: the plan has %v, and leaves %v", deleted, p.Summary(), p.Left())
+			}
+			s.do(setACL("/shop", own(zk.PermAll)))
+			s.must(s.plan(find(), Options{}).Apply(s.ctx))
+			s.expectACL("/shop/db", zk.OpenACL)
+		})
+	}
+}
+
 func TestRefusalShowsNoACLFromTheFiles(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := newPrivateSite(t, nil)

@@ -10,6 +10,7 @@ import (
 
 	"paddock/internal/data/change"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 	"paddock/zk"
 )
@@ -29,6 +30,19 @@ func (r *Reader) ACLChange(ctx context.Context, path string, z proto.Zxid) (befo
 		return nil, nil, err
 	}
 	return a.ACL, b.ACL, nil
+}
+
+// OpenedGuard returns the listed ancestor of path if it kept the public out before z and no longer does, or else "".
+func (r *Reader) OpenedGuard(ctx context.Context, path string, z proto.Zxid) (string, error) {
+	then, err := r.storedListed(ctx, r.abs(path), past.AtZxid(z).Before())
+	if then == nil || acl.IsPublic(then.ACL) {
+		return "", err
+	}
+	now, err := r.storedListed(ctx, r.abs(path), past.Moment{})
+	if now == nil || !acl.IsPublic(now.ACL) {
+		return "", err
+	}
+	return r.Subtrees.ListedAncestor(r.abs(path)), nil
 }
 
 func (r *Reader) change(ctx context.Context, path string, z proto.Zxid) (before, after *past.Znode, err error) {

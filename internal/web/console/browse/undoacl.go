@@ -43,6 +43,14 @@ func undoACL(r request, b *transactionUndoing) error {
 	if err != nil {
 		return err
 	}
+	if acl.IsPublic(planned) && !acl.IsPublic(present) {
+		if guard, err := history.OpenedGuard(r.Context(), b.Path, z); err != nil {
+			return err
+		} else if guard != "" {
+			return api.Errorf(http.StatusConflict, "Refused", "anyone could read %s, which was protected", b.Path).
+				WithHint("Close the ACL of " + guard + " first.")
+		}
+	}
 	p := newReport(history.Warnings...)
 	diff := compareACLs(acl.Redact(present), acl.Redact(planned)) // an old ACL may have the hashes of other passwords
 	if !slices.Equal(present, planned) {
