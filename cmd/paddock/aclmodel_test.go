@@ -282,6 +282,7 @@ func (r *modelRun) checkInvention() error {
 		was, existed := r.start()[p]
 		got := r.end()[p].acl
 		switch sourceACLs := r.sourceACLs(p); {
+		case existed && r.mayGetGuardsACL(p, got):
 		case existed && got != was.acl && (sourceACLs == nil || r.keepsACLs()):
 			return fmt.Errorf("no invention: %s had %v, and has %v", p, was.acl, got)
 		case !existed && mayHaveNoList && sourceACLs != nil && !slices.Contains(sourceACLs, got):
@@ -289,6 +290,13 @@ func (r *modelRun) checkInvention() error {
 		}
 	}
 	return nil
+}
+
+// mayGetGuardsACL reports whether got belongs to the guard of a file's entry that has lost its own ACL.
+func (r *modelRun) mayGetGuardsACL(p string, got grants) bool {
+	from, ok := r.sources[p]
+	replacesACLs := r.has("-f") && !r.has("--no-acl")
+	return ok && from == r.edited && replacesACLs && got == r.sourceTree()[r.list.guard(from)].acl
 }
 
 // sourceACLs returns the ACLs that count as the source's for a znode, or nil if it has none.

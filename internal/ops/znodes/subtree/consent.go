@@ -57,11 +57,18 @@ func (p *Copy) dispute(ctx context.Context, s *slot) []zk.ACL {
 	switch {
 	case s.isNew() && s.parent != nil:
 		return s.parent.disputed
-	case s.isNew(), s.want == nil, s.want.ACL == nil, p.opt.NoACL, isOpen(s.found.ACL), p.site.full(s.path) == "/":
+	case s.isNew(), s.want == nil, p.opt.NoACL, isOpen(s.found.ACL), p.site.full(s.path) == "/":
+		return nil
+	}
+	source := s.want.ACL
+	if s.reason == closedCopy {
+		source = s.acl
+	}
+	if source == nil {
 		return nil
 	}
 	existing := s.found.ACL
-	wanted := p.site.withLogins(ctx, s.want.ACL, existing)
+	wanted := p.site.withLogins(ctx, source, existing)
 	if isOpen(wanted) {
 		wanted = s.above.source.list()
 	}
