@@ -128,7 +128,7 @@ func standaloneTable() []section {
 			{key: "nio.sessionlessCnxnTimeout", live: true, kind: span, unit: ms, def: "10000", lo: 1, bind: func(c *Config) any { return &c.SessionlessTimeout },
 				doc: "Time after which a connection without a session is closed, in ms."},
 			{key: "4lw.commands.whitelist", kind: words, def: "srvr", bind: func(c *Config) any { return &c.FourLetterWords },
-				doc: "The [four-letter words](../operate/monitoring.md#four-letter-words) to allow besides `srvr`, `redy` and `lnge`, or `*`."},
+				doc: "The [four-letter words](../operate/monitoring.md#four-letter-words) to allow besides `srvr`, `redy`, `lnge` and `link`, or `*`."},
 		}},
 		{title: "Time and sessions", rows: []row{
 			{key: "tickTime", kind: span, unit: ms, spell: fileOnly, def: "3000", lo: 1, hi: largest / 20, bind: func(c *Config) any { return &c.TickTime },

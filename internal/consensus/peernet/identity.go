@@ -77,6 +77,9 @@ var (
 // answerIdentity names this server if an accepted connection begins with a question.
 func answerIdentity(o *opening, self Identity) error {
 	first, err := o.peek(0)
+	if err == io.EOF { // as after Probe
+		return errOnlyAsked
+	}
 	if err != nil || first != questionMark[0] {
 		return nil // the next read fails too if the connection has ended
 	}

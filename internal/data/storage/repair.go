@@ -22,6 +22,8 @@ type RepairStatus struct {
 	PreviousExists bool  `json:"previous_exists,omitempty"` // the last directory switch left files behind
 
 	Err error `json:"-"` // of the last attempt
+
+	Declined bool `json:"-"` // a file is missing, and repair.enabled is false
 }
 
 // AdviceSwitched tells the operator what to do if RepairStatus.PreviousExists.

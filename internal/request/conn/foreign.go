@@ -29,7 +29,7 @@ func isTLS(b []byte) bool { return len(b) >= 3 && b[0] == 0x16 && b[1] == 3 && b
 var fourLetter = map[string]bool{
 	"conf": true, "cons": true, "crst": true, "dirs": true, "dump": true, "envi": true, "gtmk": true, "ruok": true, "stmk": true,
 	"srst": true, "srvr": true, "stat": true, "wchc": true, "wchp": true, "wchs": true, "mntr": true, "isro": true, "hash": true,
-	"diag": true, "hand": true, "lnge": true, "redy": true, "tops": true, // paddock's own
+	"diag": true, "hand": true, "link": true, "lnge": true, "redy": true, "tops": true, // paddock's own
 	"\xff\xf4\xff\xfd": true, // telnet's interrupt
 }
 

@@ -63,6 +63,7 @@ var commands = map[string]command{
 	// Only paddock has these words.
 	"diag": {run: (*Admin).diagnostics, leaderless: asWord},
 	"hand": {run: (*Admin).handOver, leaderless: asWord, named: true},
+	"link": {run: (*Admin).links, leaderless: asWord},
 	"lnge": {run: (*Admin).lineage, leaderless: asWord},
 	"redy": {run: (*Admin).readiness, leaderless: asWord},
 	"tops": {run: (*Admin).usageReport},

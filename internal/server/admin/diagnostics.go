@@ -15,7 +15,6 @@ import (
 	"paddock/internal/data/watch"
 	"paddock/internal/observe/usage"
 	"paddock/internal/request/pipeline"
-	"paddock/internal/security/tlsconf"
 )
 
 func (a *Admin) diagnostics() answer {
@@ -95,8 +94,15 @@ func (a *Admin) lineage() answer {
 	if rival := h.LineageStatus.Rival; rival != "" {
 		text += "Second ensemble: " + rival + ". " + zab.RivalRemedy + "\n"
 	}
-	if warnings := a.warnings(); len(warnings) > 0 {
+	risks := a.restartRisks()
+	if warnings := append(a.warnings(), risks...); len(warnings) > 0 {
 		text += "Warning: " + strings.Join(warnings, "; ") + "\n"
+	}
+	if len(risks) > 0 {
+		text += "Restart is unsafe: true\n"
+	}
+	if h.Membership != nil {
+		text += "Members: " + h.Membership.Outline() + "\n"
 	}
 	if url := a.adminURL.Load(); url != nil && a.local {
 		text += "Admin: " + *url + "\n"
@@ -104,19 +110,11 @@ func (a *Admin) lineage() answer {
 	return word(text + a.reasonLines())
 }
 
-// warnings returns the failures that do not affect readiness. None contains a newline.
+// warnings returns the failures that affect neither readiness nor a restart. None contains a newline.
 func (a *Admin) warnings() (list []string) {
 	if kinds := a.src.Pipeline.MemoryStatus().Refusing; len(kinds) > 0 {
 		list = append(list, "memory.dataLimit is reached, so it rejects requests that need more memory for "+
 			strings.Join(kinds, ", "))
-	}
-	if err := a.src.Repairs().Err; err != nil {
-		reason := strings.ReplaceAll(err.Error(), "\n", ", ")
-		list = append(list, "it cannot repair its data files, so a restart can lose writes: "+reason)
-	}
-	if a.src.TLS().QuorumSelfTest == tlsconf.WillBeRefused {
-		list = append(list, "the other members will refuse its quorum certificate. "+
-			"Renew or replace it before you restart any member, and see its log for the reason")
 	}
 	return list
 }

@@ -53,6 +53,11 @@ func (a *Admin) Ready() error {
 	return nil
 }
 
+func (a *Admin) onlyLeads() bool {
+	reason, ok := errors.AsType[*ensemble.Reason](a.Ready())
+	return ok && reason.Kind == diag.LeaderOnly
+}
+
 // readiness answers redy.
 func (a *Admin) readiness() answer {
 	err := a.Ready()

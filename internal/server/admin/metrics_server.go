@@ -57,7 +57,10 @@ func (a *Admin) processMetrics() []Metric {
 		gauge("open_file_descriptor_count", open, "open files").alertIf("it nears its limit"),
 		gauge("max_file_descriptor_count", limit, "limit of open files"),
 		gauge("uptime", time.Since(a.src.Started).Milliseconds(), "ms since the start"),
-		gauge("paddock_ready", oneIf(a.Ready() == nil), "1 if the server is ready for clients").alertIf("it is 0 for a minute"),
+		gauge("paddock_ready", oneIf(a.Ready() == nil), "1 if the server is ready for clients").
+			alertIf("it is 0 for a minute, unless `paddock_only_leads` is 1"),
+		gauge("paddock_only_leads", oneIf(a.onlyLeads()),
+			"1 if it is unready only because it leads with `leaderServes=no`"),
 		counter("unrecoverable_error_count", oneIf(a.Live() != nil), "errors that stop the server").alertIf("it is above 0"),
 		tails("jvm_pause_time_ms", "stalls of the server's timer of more than a second", &a.meters().Pauses).
 			alertIf("its count grows"),

@@ -42,8 +42,13 @@ func (a *Admin) replacedMetrics() []Metric {
 	flag := func(name string, is bool, doc string) Metric {
 		return gauge(name, oneIf(is), "ensembles only: 1 if "+doc).onlyIf(h.Membership != nil)
 	}
+	// The counter never falls, so it matters only for mismatches that the digest check has not taken up.
+	mismatches := a.src.Pipeline.Counts().DigestMismatches.Load()
+	unresolved := mismatches > 0 && !h.DigestStatus.Copied && h.DigestStatus.Zxid <= 0
 	return []Metric{
-		flag("paddock_tree_differs", h.Shut || h.DigestStatus.Differs, "there is a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) with the leader").alertIf("it stays 1"),
+		flag("paddock_tree_differs", h.Shut || h.DigestStatus.Differs || unresolved,
+			"there is a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) with the leader").
+			alertIf("it stays 1"),
 		flag("paddock_tree_copied", h.DigestStatus.Copied, "the server has resynced after a digest mismatch; "+
 			"after a second mismatch, it refuses to join").alertIf("it is 1"),
 		gauge("paddock_replaced_histories", len(a.replaced()), "[copies of committed data](../data/storage.md#replaced-data) that the server replaced in the last day and still keeps").

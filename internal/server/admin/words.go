@@ -49,7 +49,7 @@ func (a *Admin) allows(name string, named bool) bool {
 	if named {
 		return a.src.Config.FourLetterWords.Words[name]
 	}
-	forStatus := name == "redy" || name == "lnge"
+	forStatus := name == "redy" || name == "lnge" || name == "link"
 	return a.src.Config.FourLetterWords.Allows(name) || forStatus || name == "isro" && a.src.Config.ReadOnlyMode
 }
 

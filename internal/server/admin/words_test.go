@@ -153,7 +153,7 @@ func FuzzFourLetter(f *testing.F) {
 		if got := open.FourLetter(word); complete != (got != nil) {
 			t.Errorf("%q, known: %v, answers %q", word, known, got)
 		}
-		if got := string(shut.FourLetter(word)); known && word != "ruok" && word != "srvr" && word != "redy" && word != "lnge" && got != word+" is not executed because it is not in the whitelist.\n" {
+		if got := string(shut.FourLetter(word)); known && word != "ruok" && word != "srvr" && word != "redy" && word != "lnge" && word != "link" && got != word+" is not executed because it is not in the whitelist.\n" {
 			t.Errorf("%q answers %q though it is not listed", word, got)
 		}
 	})

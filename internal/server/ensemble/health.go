@@ -87,6 +87,10 @@ func (d *Driver) health() (Health, zab.Status) {
 	return h, s
 }
 
+// maxObserverLag is how far an observer may fall behind. A voter has no such limit: under heavy writes, a readiness
+// probe would take away a server that the quorum may need.
+const maxObserverLag = 10 * time.Second
+
 // Behind returns the reason why this server's tree may be more than limit behind the
 // ensemble's, or nil. That is a *Reason if the server does not serve. Unlike Health, it does not wait for the tree.
 func (d *Driver) Behind(limit time.Duration) error {
@@ -105,11 +109,15 @@ func (d *Driver) Behind(limit time.Duration) error {
 		}
 	}
 	leads, byOracle := s.Role == proto.Leading, d.opt.Oracle != "" && v.committed.IsPair()
+	// The leader's confirmation of a ping response queues behind the transactions, so its age needs no common clock.
+	lag := now - max(time.Duration(d.confirmed.Load()), v.since)
 	switch {
 	case d.applier.busy() > limit:
 		return fmt.Errorf("committed transactions have waited more than %v to be applied", limit)
 	case !leads && now-v.heard > limit:
 		return fmt.Errorf("it has not heard from server %d for %v", s.Master, limit)
+	case s.Role == proto.Observing && lag > max(maxObserverLag, 2*limit):
+		return fmt.Errorf("it is an observer that lags %v behind the leader", lag.Round(time.Second))
 	case leads && !byOracle && !v.committed.Quorum(func(sid int64) bool { return heard[sid] }):
 		return fmt.Errorf("it has not heard from a quorum for %v", limit)
 	}

@@ -32,6 +32,7 @@ type node struct {
 
 	restores      atomic.Int64 // how often a leader has replaced or truncated the history
 	quick         atomic.Bool  // see zab.Lease
+	confirmed     atomic.Int64 // zab.Lease.Heard
 	lineageStatus atomic.Pointer[zab.LineageStatus]
 	moved         atomic.Int64 // see advanced
 	queuedPauses  atomic.Int32 // above 0 while the applier is still in a role that the peer has left

@@ -97,13 +97,14 @@ func (s *Snapshotter) checkFiles(closing bool) time.Duration {
 
 // warnOfFirstChange is the check of a server that does not repair its files.
 func (s *Snapshotter) warnOfFirstChange(guard *vfs.DirGuard) {
-	if guard.Check() != nil || s.foreign || s.repairs.changed != "" { // Check stops the server after a late mount
+	if guard.Check() != nil || s.foreign { // Check stops the server after a late mount
 		return
 	}
 	switched, _ := guard.Repin()
 	missing := s.store.MissingFile()
-	s.repairs.changed = cmp.Or(switched, missing)
-	if s.repairs.changed != "" {
+	s.repairStatus.Store(&storage.RepairStatus{Declined: missing != ""})
+	if s.repairs.changed == "" && cmp.Or(switched, missing) != "" {
+		s.repairs.changed = cmp.Or(switched, missing)
 		s.opt.Logger.Warn(filesChanged+". With repair.enabled=false, a restart can lose writes",
 			"path", s.repairs.changed)
 	}

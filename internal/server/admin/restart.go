@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admin
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"paddock/internal/data/datadir"
+	"paddock/internal/security/tlsconf"
+)
+
+// restartRoom is the free space, in bytes, for the epoch files and the new log of a start. A running server
+// does not notice a full disk while its log has preallocated space.
+const restartRoom = 2 << 20
+
+// restartRisks returns the reasons why a restart may lose writes or the quorum. None contains a newline.
+func (a *Admin) restartRisks() (list []string) {
+	if err := a.src.Repairs().Err; err != nil {
+		reason := strings.ReplaceAll(err.Error(), "\n", ", ")
+		list = append(list, "it cannot repair its data files, so a restart can lose writes: "+reason)
+	}
+	if a.src.Repairs().Declined {
+		list = append(list, "a data file is missing and repair.enabled is false, so a restart can lose writes")
+	}
+	isFull := func(dir string) bool {
+		free, err := a.src.FreeBytes(datadir.Files(dir))
+		return err == nil && free < restartRoom
+	}
+	if isFull(a.src.Config.DataDir) || isFull(a.src.Config.DataLogDir) {
+		list = append(list, "the disk of dataDir or dataLogDir is full, so it cannot write after a restart")
+	}
+	if a.src.TLS().QuorumSelfTest == tlsconf.WillBeRefused {
+		list = append(list, "the other members will refuse its quorum certificate. "+
+			"Renew or replace it before you restart any member, and see its log for the reason")
+	}
+	return list
+}
+
+// linkTest is a response to link. Any client may send that word, so all share one test each second.
+type linkTest struct {
+	ended    time.Time
+	response word
+}
+
+// links responds to link.
+func (a *Admin) links() answer {
+	if a.src.Peer == nil {
+		return word("ok\n")
+	}
+	test := <-a.lastLinkTest
+	defer func() { a.lastLinkTest <- test }()
+	if time.Since(test.ended) >= time.Second {
+		test.response = "ok\n"
+		if failures := a.src.Peer.ProbeLinks(context.Background()); len(failures) > 0 {
+			test.response = word("unreachable: " + failures.String() + "\n")
+		}
+		test.ended = time.Now()
+	}
+	return test.response
+}

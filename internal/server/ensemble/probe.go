@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ensemble
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"paddock/internal/consensus/peernet"
+	"paddock/proto"
+)
+
+// LinkFailures holds the errors of new connections to other voters, by their IDs.
+type LinkFailures map[int64]error
+
+// String lists the failures without names and addresses.
+func (f LinkFailures) String() string {
+	var list []string
+	for _, sid := range slices.Sorted(maps.Keys(f)) {
+		list = append(list, fmt.Sprintf("server %d (%s)", sid, peernet.Summary(f[sid])))
+	}
+	return strings.Join(list, ", ")
+}
+
+// ProbeLinks tests a new connection to each other voter, as an election needs it. An observer tests none.
+func (d *Driver) ProbeLinks(ctx context.Context) LinkFailures {
+	members := d.view.membership()
+	failures := LinkFailures{}
+	if !members.IsVoter(d.opt.Sid) {
+		return failures
+	}
+	errs := make([]error, len(members.Members))
+	var wg sync.WaitGroup
+	for i, m := range members.Members {
+		if m.ID != d.opt.Sid && !m.Observer {
+			wg.Go(func() { errs[i] = d.ballots.Probe(ctx, m) })
+		}
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if err != nil {
+			failures[members.Members[i].ID] = err
+		}
+	}
+	return failures
+}
+
+// checkElection returns an error if a leader would give up working connections for ones that fail. One follower that
+// is out of reach may have just stopped, and the others can do without it. One that refuses TLS may win the election.
+func (d *Driver) checkElection(ctx context.Context) error {
+	if d.view.current().Role != proto.Leading {
+		return nil // transfer has the reason
+	}
+	failures := d.ProbeLinks(ctx)
+	members, synced := d.view.membership(), d.view.synced(d.opt.Sid)
+	maps.DeleteFunc(failures, func(sid int64, _ error) bool { return !synced(sid) })
+	works := func(sid int64) bool { return synced(sid) && failures[sid] == nil }
+	refusesTLS := slices.ContainsFunc(slices.Collect(maps.Values(failures)), peernet.IsSecurityError)
+	if len(failures) > 0 && (refusesTLS || !members.Quorum(works)) {
+		return fmt.Errorf("%w: the election would fail, because this server cannot open a new connection to %s",
+			ErrNotHanded, failures)
+	}
+	return nil
+}
