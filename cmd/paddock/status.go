@@ -22,7 +22,6 @@ func readinessCommand() *cobra.Command {
 	var ask askFlags
 	var wait time.Duration
 	var ensemble bool
-	notReady := func(s words.Status) bool { return s.State != words.Ready }
 	cmd := &cobra.Command{
 		Use:   "status [HOST:PORT...]",
 		Short: "print whether servers are ready",
@@ -33,18 +32,19 @@ and its recovered successor, both leaders are reported as not ready.
 On a terminal, details and advice follow the table. There and in JSON, it adds
 the ID, product and version, if the server reveals them.
 
-With --ensemble, it finds all members, and checks that they are ready and agree on
-the voters, groups and weights. Use this before you restart a member. It does not
-test the links between followers, which an election needs.
+With --ensemble, it finds all members, and checks that any one can be restarted.
+They must be ready, be of one ensemble, and agree on the voters, groups and weights.
+None may have a full disk, a failed repair or a refused quorum certificate.
+Each paddock voter must be able to open a new connection to the other voters.
 It asks conf, or else opens a session to read /zookeeper/config. If it
 cannot infer a member's client address, as behind NAT, pass that address too.
 A leader with leaderServes=no counts as ready. It cannot list the members, so
-pass a follower's address. Such leaders and ZooKeeper 3.4 are not compared.
-A standalone server fails the check. On a terminal, the last line says how many
-voters can fail, if the members could be listed.
+pass a follower's address. A standalone server fails the check. One or two voters
+pass, with the warning "can lose 0". More voters fail if their weights make one
+essential. On a terminal, the last line says how many voters can fail.
 
-The exit status is 0 if all servers are ready, 1 if any is not, and 2 for a
-usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
+The exit status is 0 if the check passes, 1 if it fails, and 2 for a usage
+error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 		Example: `  paddock status zk1:2181 zk2:2181 zk3:2181
   paddock status --ensemble --wait 1m zk1:2181`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,28 +57,32 @@ usage error. TLS settings are also read from CLIENT_JVMFLAGS.`,
 				check, pause = members.Check, 500*time.Millisecond // each attempt may open sessions
 			}
 			deadline := time.Now().Add(wait)
-			all, summary := check(cmd.Context(), ask.Client, addrs)
-			for slices.ContainsFunc(all, notReady) && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), pause) {
+			v := check(cmd.Context(), ask.Client, addrs)
+			for !v.Safe && time.Now().Before(deadline) && duration.Sleep(cmd.Context(), pause) {
 				// Ctrl-C must not make servers look down.
-				all, summary = check(context.WithoutCancel(cmd.Context()), ask.Client, addrs)
+				v = check(context.WithoutCancel(cmd.Context()), ask.Client, addrs)
 			}
+			all := v.Rows
 			onTerminal := terminal.Width(cmd.OutOrStdout()) > 0
 			if onTerminal || ask.json {
 				ask.Identify(cmd.Context(), all)
 			}
 			err = output.Status(cmd.OutOrStdout(), all, ask.json)
-			if err == nil && summary != "" && !ask.json && onTerminal {
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", summary)
+			if err == nil && v.Summary != "" && !ask.json && onTerminal {
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", v.Summary)
 			}
 			output.WarnOfStandalones(cmd.ErrOrStderr(), all)
-			if err == nil && slices.ContainsFunc(all, notReady) {
+			if err == nil && slices.ContainsFunc(all, func(s words.Status) bool { return s.Unsafe }) {
+				return errors.New(members.UnsafeAdvice)
+			}
+			if err == nil && !v.Safe {
 				return ask.failure(slices.ContainsFunc(all, func(s words.Status) bool { return s.State == words.Down }))
 			}
 			return err
 		},
 	}
 	ask.define(cmd, 3*time.Second)
-	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until all servers are ready, for up to this `TIME`, such as 1m")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "retry until the check passes, for up to this `TIME`, such as 1m")
 	cmd.Flags().BoolVar(&ensemble, "ensemble", false, "find and check all members of the servers' ensemble")
 	return cmd
 }
@@ -92,7 +96,9 @@ func ownAddrs(ctx context.Context, c words.Client, addrs []string) (own []string
 	return own, err
 }
 
-// plainStatus is like members.Check, for only the servers at addrs.
-func plainStatus(ctx context.Context, c words.Client, addrs []string) (rows []words.Status, summary string) {
-	return c.Status(ctx, addrs), ""
+// plainStatus is like members.Check, but asks only whether the servers at addrs are ready.
+func plainStatus(ctx context.Context, c words.Client, addrs []string) members.Verdict {
+	rows := c.Status(ctx, addrs)
+	notReady := func(s words.Status) bool { return s.State != words.Ready }
+	return members.Verdict{Rows: rows, Safe: !slices.ContainsFunc(rows, notReady)}
 }

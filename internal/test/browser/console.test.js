@@ -9,6 +9,7 @@ import * as edit from './edit.js';
 import { populate } from './fixture.js';
 import * as frame from './frame.js';
 import * as guide from './guide.js';
+import * as health from './health.js';
 import * as history from './history.js';
 import * as logins from './logins.js';
 import * as operate from './operate.js';
@@ -51,7 +52,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });
 
-    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, logins, previews, guide] : []), outage, crowd];
+    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, health, logins, previews, guide] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
       it(name, { timeout: 10 * patience }, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { narrow } from './browser.js';
 import { put } from './fixture.js';
 import { freePort, out, startConsole } from './servers.js';
 
@@ -74,6 +75,72 @@ export const tests = {
     } finally {
       await second.close();
     }
+  },
+
+  async 'Log out asks about the edits of another tab'(tab) {
+    await tab.visit('tree/app/features/gift-cards');
+    await tab.press('Edit');
+    await tab.field('New value').fill('private');
+    const second = await tab.page.context().newPage();
+    try {
+      await second.goto(tab.page.url());
+      await second.getByRole('button', { name: 'Edit', exact: true }).waitFor();
+      await second.getByRole('button', { name: 'Log out' }).click();
+      await tab.shows(second.getByRole('dialog'), 'not saved', '/app/features/gift-cards');
+      assert.equal(await tab.field('New value').inputValue(), 'private');
+      await second.getByRole('button', { name: 'Discard and log out' }).click();
+      await tab.shows(tab.main, 'Log in to paddock');
+    } finally {
+      await second.close();
+    }
+  },
+
+  async 'a draft stays hidden after a restart until its znode can be read again'(tab, { address }) {
+    for (const status of /** @type {const} */ ([401, 403, 'net'])) tab.expectFailure(status);
+    const [file, port] = [join(out, 'token'), await freePort()];
+    const token = 'a-token-that-outlasts-a-restart';
+    writeFileSync(file, token, { mode: 0o600 });
+    const start = () => startConsole(port, '--server', address, '--token-file', file);
+    const logIn = async () => {
+      await tab.field('Token').fill(token);
+      await tab.press('Log in');
+    };
+    let running = await start();
+    await tab.open(`http://127.0.0.1:${port}/tree/vault/account`);
+    await logIn();
+    await tab.becomeAlice();
+    await tab.press('Edit');
+    await tab.field('New value').fill('swordfish and chips');
+    await tab.press('Review and save');
+    await tab.shows(tab.dialog, 'swordfish');
+    await running.stop();
+    running = await start();
+    await logIn();
+    await tab.shows(tab.main, 'You cannot read this znode');
+    assert.deepEqual([await tab.dialog.count(), await tab.field('New value').count()], [0, 0]);
+    await tab.becomeAlice();
+    assert.equal(await tab.field('New value').inputValue(), 'swordfish and chips');
+    await tab.press('Discard');
+    await tab.page.goto('about:blank');
+    await running.stop();
+  },
+
+  async 'an open endpoint offers the login for the others'(tab, { address }) {
+    const file = join(out, 'mixed.properties');
+    writeFileSync(file, [
+      `rest.endpoint.1=/production-open;${address}/app`, `rest.endpoint.2=/production-closed;${address}/data`, 'rest.endpoint.2.http.auth=ann:ann-pw',
+    ].join('\n'), { mode: 0o600 });
+    const { link, stop } = await startConsole(await freePort(), '--rest-properties', file, '--no-login');
+    await tab.open(link);
+    await tab.press('Log in');
+    await tab.logIn('ann');
+    await tab.field('Ensemble').selectOption({ index: 1 });
+    await tab.row('gzip').waitFor();
+    await tab.page.setViewportSize(narrow);
+    assert.ok(((await tab.field('Ensemble').boundingBox())?.width ?? 0) > 300, 'the name of the ensemble is cut');
+    await tab.inspect('second-endpoint');
+    await tab.page.goto('about:blank');
+    await stop();
   },
 
   async 'drafts and dialogs outlast a restart of the console, but only for their user'(tab, { address }) {

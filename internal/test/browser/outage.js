@@ -123,31 +123,13 @@ export const tests = {
     await Promise.all([other, ...servers.slice(2)].map((program) => program.stop()));
   },
 
-  async 'the bar doubts the quorum only if it has lost sight of members'(tab, { kind }) {
-    if (kind === 'apache') return;
-    let reachable = 1; // as behind a tunnel to one member
-    await tab.page.route('**/api/v1/ensemble?*', (route) => {
-      const members = [0, 1, 2].map((i) => ({ address: `zk${i}:2181`, state: i < reachable ? 'ready' : 'down' }));
-      return route.fulfill({ json: { members, notes: [] } });
-    });
-    await tab.visit('tree');
-    await tab.shows(tab.page.locator('.connection'), '1 of 3 ready');
-    assert.ok(await tab.page.locator('.outage').isHidden());
-    reachable = 3;
-    await tab.shows(tab.page.locator('.connection'), 'Connected');
-    reachable = 1;
-    await tab.shows(tab.page.locator('.outage'), 'may have no quorum');
-    await tab.glance('quorum-in-doubt');
-    await tab.page.unrouteAll();
-  },
-
   async 'the doctor looks again when other members are down, though as many are ready'(tab, { kind }) {
     if (kind === 'apache') return;
     let running = 3;
     const figures = { lag: null, znodes: null, connections: null };
     await tab.page.route('**/api/v1/ensemble?*', (route) => {
       const members = [1, 2, 3].map((i) => ({ address: `zk${i}:2181`, state: i === running ? 'not-ready' : 'down', ...figures }));
-      return route.fulfill({ json: { time: new Date(), members, notes: [] } });
+      return route.fulfill({ json: { time: new Date(), members, health: { tone: 'bad', count: '0 of 3 ready', quorum: 'no' }, notes: [] } });
     });
     await tab.page.route('**/api/v1/doctor?*', (route) => {
       const findings = [{ level: 'error', check: 'quorum', problem: `only server ${running} responds`, advice: '' }];
@@ -175,7 +157,7 @@ export const tests = {
     const other = await startConsole(await freePort(), '--server', `127.0.0.1:${port}`);
     await tab.open(other.link);
     await tab.follow('Ensemble');
-    await tab.shows(tab.page.locator('.connection'), '1 ready, 3 unknown');
+    await tab.shows(tab.page.locator('.connection'), '1 ready, cannot see 3');
     await tab.shows(tab.card('Members'), 'leads to several servers', 'cannot be reached directly');
     await tab.shows(tab.card('Doctor'), 'leads to several servers');
     assert.equal(await tab.page.locator('.connection.good, h1 + span .good').count(), 0);

@@ -160,9 +160,18 @@ export async function standalone(kind, ...settings) {
  * Starts three paddocks.
  * @param {string[]} settings
  */
-export async function ensemble(...settings) {
-  const ports = await Promise.all([1, 2, 3].map(() => Promise.all([freePort(), freePort(), freePort(), freePort()])));
-  const members = ports.map(([client, quorum, election], i) => `server.${i + 1}=127.0.0.1:${quorum}:${election};127.0.0.1:${client}`);
+export function ensemble(...settings) {
+  return ensembleOf(['participant', 'participant', 'participant'], settings);
+}
+
+/**
+ * Starts a paddock for each role.
+ * @param {('participant' | 'observer')[]} roles
+ * @param {string[]} settings
+ */
+export async function ensembleOf(roles, settings) {
+  const ports = await Promise.all(roles.map(() => Promise.all([freePort(), freePort(), freePort(), freePort()])));
+  const members = ports.map(([client, quorum, election], i) => `server.${i + 1}=127.0.0.1:${quorum}:${election}:${roles[i]};127.0.0.1:${client}`);
   const servers = ports.map(([client, , , admin], i) => new Server('paddock', client, ['initLimit=10', 'syncLimit=10', ...members, ...settings], i + 1, admin));
   for (const server of servers) server.start();
   for (const server of servers) await server.ready();

@@ -9,9 +9,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"paddock/internal/request/pipeline"
 	"paddock/internal/test/consoletest"
 	"paddock/internal/test/kdctest"
+	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
 	"paddock/internal/test/testutil"
 	"paddock/internal/web/console"
@@ -134,6 +137,28 @@ func TestEachPersonHasASession(t *testing.T) {
 		ann.Get("/znodes/v1/ann").Want(403)
 		nobody.As("ann").Get("/znodes/v1/").Want(400, "SCHEME:DATA")
 	})
+}
+
+func TestASessionEndsWithItsLogin(t *testing.T) {
+	for _, route := range []string{"/api/v1/login", "/api/v1/credentials"} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := servertest.Start(t, servertest.Options{})
+			ann := consoletest.For(t, s.Addr(), "").With()
+			sessions := func() (n int) {
+				time.Sleep(time.Second)
+				s.Local().EachClient(func(c *pipeline.Client) { n++ })
+				return n
+			}
+			ann.Get("/znodes/v1/").Want(200)
+			before := sessions()
+			keep(ann, "digest", "ann:secret").Want(204)
+			during := sessions()
+			ann.Do("DELETE", route, nil).Want(204)
+			if after := sessions(); during != before+1 || after != before {
+				t.Errorf("%s: %d, %d and %d sessions", route, before, during, after)
+			}
+		})
+	}
 }
 
 func TestOwnLoginBySASL(t *testing.T) {

@@ -58,6 +58,13 @@ func (c *Console) remember(w http.ResponseWriter, r *http.Request, who *caller, 
 		Name: cookieName(r), Path: c.opt.Prefix + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: api.IsHTTPS(r),
 	}
+	if old := c.register.find(cookieOf(r)); old != nil {
+		for e, credentials := range old.credentials {
+			if who == nil || !slices.Equal(who.credentials[e], credentials) {
+				c.pool.Forget(e, credentials)
+			}
+		}
+	}
 	if cookie.Value = c.register.replace(cookieOf(r), who, newCookie); who == nil {
 		cookie.MaxAge = -1
 	}

@@ -1684,12 +1684,23 @@ components:
         unreadable: { type: boolean }
     Ensemble:
       type: object
-      required: [time, members, notes]
+      required: [time, members, health, notes]
       properties:
         admin: { type: boolean, description: The console was started with `--admin`. }
         time: { type: string, format: date-time }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
+        health: { $ref: "#/components/schemas/Health" }
         notes: { $ref: "#/components/schemas/Notes" }
+    Health:
+      type: object
+      description: The verdict of `paddock status --ensemble`. Its warnings can be ten seconds old.
+      required: [tone, count, quorum]
+      properties:
+        tone: { type: string, enum: [good, plain, warning, bad] }
+        count: { type: string, description: "Such as `2 of 3 ready`." }
+        quorum: { type: string, enum: ["yes", "no", unknown] }
+        summary: { type: string, description: How many voters can fail. }
+        problem: { type: string, description: Why the console cannot read znodes. }
     Member:
       type: object
       description: Rates and means cover the time since the last response. A mean is null if nothing has happened.
@@ -1700,6 +1711,8 @@ components:
         address: { type: string, description: Its client port. Empty if the state is unknown. }
         state: { type: string, enum: [ready, not-ready, down, unknown] }
         reason: { type: string, description: Why it is not ready. }
+        warning: { type: string, description: A failure that does not affect readiness. }
+        unsafe: { type: boolean, description: The warning forbids a restart. }
         mode: { type: string, description: "leader, follower, observer, standalone or read-only. Absent if it serves no clients." }
         version: { type: string }
         paddock: { type: boolean, description: It has said that it is paddock. Only paddock can transfer leadership. }

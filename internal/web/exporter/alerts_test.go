@@ -110,7 +110,7 @@ func TestSelfTestIsExported(t *testing.T) {
 		await(t, e, series{name: 2}, "")
 		status := func() words.Status {
 			c := words.Client{Timeout: servertest.Patience, Dial: testnet.NetDial(t)}
-			rows, _ := members.Check(t.Context(), c, []string{s.Addr()})
+			rows := members.Check(t.Context(), c, []string{s.Addr()}).Rows
 			return rows[0]
 		}
 		if row := status(); row.State != words.Ready || !strings.Contains(row.Warning, "will refuse") {
@@ -118,7 +118,7 @@ func TestSelfTestIsExported(t *testing.T) {
 		}
 		renew(certtest.NewCA(t).Issue("peer"))
 		await(t, e, series{name: 1}, "")
-		if row := status(); row.Warning != "" {
+		if row := status(); strings.Contains(row.Warning, "will refuse") || !strings.Contains(row.Warning, "TLS fails") {
 			t.Errorf("with a doubtful certificate: %+v", row)
 		}
 		renew(ca.Issue("peer"))

@@ -21,7 +21,8 @@ type Failures struct {
 	leader   string // advice that names the leader
 	loopback string // advice about a host that has refused the connection
 
-	plaintext string // advice about a port without TLS
+	plaintext  string // advice about a port without TLS
+	leaderName string // see AdvisedError.Leader
 }
 
 const advicePlaintext = "pass --tls=false, which also ignores PADDOCK_AUTH_FILE"
@@ -53,6 +54,7 @@ func (f *Failures) AskForLeader(ctx context.Context, a Admin, u *url.URL) {
 	}
 	err := a.getWithin(ctx, u, patience, "leader", &leader)
 	if err == nil && !leader.Self && leader.Host != "" {
+		f.leaderName = fmt.Sprintf("server %d (%s)", leader.ID, leader.Host)
 		f.leader = fmt.Sprintf("the leader is server %d: run the command on its host, %s, and name that host's admin server in --admin", leader.ID, leader.Host)
 	}
 }
@@ -60,7 +62,17 @@ func (f *Failures) AskForLeader(ctx context.Context, a Admin, u *url.URL) {
 // Err returns the errors and the advice, or nil.
 func (f *Failures) Err() error {
 	if advice := cmp.Or(f.leader, f.loopback, f.plaintext); advice != "" {
-		return fmt.Errorf("%w\n%s", f.errs, advice)
+		return &AdvisedError{f.errs, advice, f.leaderName}
 	}
 	return f.errs
 }
+
+// An AdvisedError has advice for the command line, which other callers replace with their own.
+type AdvisedError struct {
+	Cause  error
+	Advice string
+	Leader string // as in "server 2 (zk2)", if the servers have named a leader that was not asked
+}
+
+func (e *AdvisedError) Error() string { return e.Cause.Error() + "\n" + e.Advice }
+func (e *AdvisedError) Unwrap() error { return e.Cause }

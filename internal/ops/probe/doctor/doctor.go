@@ -117,6 +117,7 @@ func examine(ctx context.Context, opt Options, m machine) (*Report, error) {
 	e.checkRefusals()
 	e.report.mergeSplitBrain()
 	e.judgeTrials()
+	e.checkVerdict()
 	if err := ctx.Err(); err != nil { // the findings are then those of failed reads
 		return nil, err
 	}

@@ -35,9 +35,13 @@ func (e *exam) checkOperators(s *server, v tree.View) {
 		names = append(names, admin.Scheme+":"+id)
 	}
 	if len(names) > 0 {
+		advice := "Add the identities of such jobs to admin.operators."
+		if slices.Contains(names, "world:anyone") { // admin.operators rejects that entry
+			advice = "Give such jobs a digest, x509 or ip identity, and add it to admin.operators."
+		}
 		e.find(warning, "config", s, "admin.operators is not set, so snapshot and restore jobs of %s can be refused: "+
 			"Apache ZooKeeper checks only the ACL of /, but paddock requires client access to every znode",
 			strings.Join(names, " and ")).
-			advise("Add the identities of such jobs to admin.operators. If there are none, set admin.operatorsOnly=true.")
+			advise(advice + " If there are none, set admin.operatorsOnly=true.")
 	}
 }

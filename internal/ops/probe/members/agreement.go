@@ -13,6 +13,9 @@ import (
 // markDisagreement makes the servers not ready whose voters, groups or weights differ from the most common ones,
 // and reports whether there are any. configs has each row's own membership, or nil if it is unknown.
 func markDisagreement(rows []words.Status, configs []*quorum.Config) (found bool) {
+	if len(configs) == 0 {
+		return false
+	}
 	common := mostCommon(configs)
 	for i, own := range configs {
 		if !listsMembers(own) || own.SameQuorums(configs[common]) {
@@ -25,6 +28,37 @@ func markDisagreement(rows []words.Status, configs []*quorum.Config) (found bool
 		}
 		rows[i].State = words.NotReady
 		rows[i].Reason = cause + ". Give all members the same server list, and restart those that run with an old one"
+		found = true
+	}
+	return found
+}
+
+// markStrangers makes the servers not ready that belong to another ensemble than the first leader. IDs cannot show
+// that, because most ensembles have the same. It reports whether there are any.
+func (s Survey) markStrangers(rows []words.Status) (found bool) {
+	first := slices.IndexFunc(rows, isLeader)
+	if first < 0 {
+		return false
+	}
+	leader := rows[first]
+	lineage := s.statements[leader.Addr].ID
+	for i := range rows {
+		row, own := &rows[i], s.statements[rows[i].Addr].ID
+		twin := slices.IndexFunc(rows, func(o words.Status) bool { return o.ID == row.ID })
+		switch {
+		case i == first || !isReady(*row):
+			continue
+		case own != "" && lineage != "" && own != lineage:
+			row.Reason = "it belongs to another ensemble than " + leader.Addr
+		case row.ID != "" && twin < i:
+			row.Reason = "it has the same ID as " + rows[twin].Addr + ", so they are not of one ensemble"
+		case isLeader(*row):
+			row.Reason = leader.Addr + " is also a leader, so they are not of one ensemble"
+		default:
+			continue
+		}
+		row.State = words.NotReady
+		row.Reason += ". Check one ensemble at a time"
 		found = true
 	}
 	return found

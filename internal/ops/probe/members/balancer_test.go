@@ -64,7 +64,8 @@ func TestFindBehindALoadBalancer(t *testing.T) {
 	if fmt.Sprint(list) != "[{  lb:1} {1 a } {2 b } {3 c }]" || !strings.Contains(note, "leads to several servers") {
 		t.Errorf("unreachable: %v, %q", list, note)
 	}
-	rows, summary := Check(t.Context(), c, []string{"lb:1"})
+	v := Check(t.Context(), c, []string{"lb:1"})
+	rows, summary := v.Rows, v.Summary
 	if brief(rows) != "lb:1 unknown" || summary != "" || !strings.Contains(rows[0].Reason, "leads to several servers") {
 		t.Errorf("unreachable: %v, %q", rows, summary)
 	}

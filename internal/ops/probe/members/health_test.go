@@ -90,6 +90,11 @@ func TestCheck(t *testing.T) {
 			"a:1 ready follower, b:1 ready leader, c:1 ready follower"},
 		"ZooKeeper 3.4": {"a:1", servers{"a:1": first, "b:1": {2, "leader", release34}, "c:1": {3, "follower", release34}},
 			"a:1 ready follower, b:1 ready leader, c:1 ready follower"},
+		"two ensembles": {"a:1 d:1", servers{"a:1": first, "b:1": second, "c:1": {3, "follower", abc},
+			"d:1": {1, "follower", "d:7:8 e:7:8 f:7:8"}},
+			"a:1 ready follower, d:1 not-ready follower, b:1 ready leader, c:1 ready follower"},
+		"two leaders": {"a:1", servers{"a:1": first, "b:1": second, "c:1": {3, "leader", abc}},
+			"a:1 ready follower, b:1 ready leader, c:1 not-ready leader"},
 		"a shared host": {"a:1", servers{"a:1": {1, "leader", "a:7:8 a:9:10"}},
 			"a:1 ready leader, server.2 unknown"},
 		"NAT, one address":   {"h:1", behindNAT, "h:1 ready leader, server.2 unknown"},
@@ -98,11 +103,12 @@ func TestCheck(t *testing.T) {
 		"no list":            {"a:1", servers{"a:1": {id: 1}}, "a:1 not-ready, server.* unknown"},
 	} {
 		c := client(func(addr, word string) string { return tt.servers[addr].respond(word) })
-		rows, summary := Check(t.Context(), c, strings.Fields(tt.given))
+		v := Check(t.Context(), c, strings.Fields(tt.given))
+		rows, summary := v.Rows, v.Summary
 		if slices.ContainsFunc(rows, notReady) && strings.HasSuffix(summary, "can lose 1") {
 			t.Errorf("%s: %s", name, summary)
 		}
-		if brief(rows) != tt.want {
+		if brief(rows) != tt.want || v.Safe == slices.ContainsFunc(rows, notReady) {
 			t.Errorf("%s: %s", name, brief(rows))
 		}
 	}
@@ -112,7 +118,7 @@ func TestOnlyAnInferredAddressIsDoubted(t *testing.T) {
 	for lines, inferred := range map[string]bool{"a:7:8 b:7:8": true, "a:7:8;1 b:7:8;1": false} {
 		servers := map[string]apache{"a:1": {1, "leader", lines}}
 		c := client(func(addr, word string) string { return servers[addr].respond(word) })
-		rows, _ := Check(t.Context(), c, []string{"a:1"})
+		rows := Check(t.Context(), c, []string{"a:1"}).Rows
 		if rows[1].State != words.Down || strings.Contains(rows[1].Reason, "inferred") != inferred {
 			t.Errorf("%s: %+v", lines, rows[1])
 		}
@@ -132,7 +138,7 @@ func TestCheckThroughALoadBalancer(t *testing.T) {
 		}
 		return servers[addr].respond(word)
 	})
-	rows, _ := Check(t.Context(), c, []string{"balancer:1"})
+	rows := Check(t.Context(), c, []string{"balancer:1"}).Rows
 	if got := brief(rows); got != "a:1 ready follower, b:1 ready leader" {
 		t.Error(got)
 	}
@@ -142,12 +148,12 @@ func TestAdviceForMembersThatAreNotFound(t *testing.T) {
 	first := apache{1, "leader", "a:7:8 b:7:8 server.300=c:7:8"}
 	servers := map[string]apache{"a:1": first, "c:1": {300 % 256, "follower", first.lines}}
 	c := client(func(addr, word string) string { return servers[addr].respond(word) })
-	rows, _ := Check(t.Context(), c, []string{"a:1"})
+	rows := Check(t.Context(), c, []string{"a:1"}).Rows
 	if !strings.Contains(rows[1].Reason, "was inferred") || !strings.Contains(rows[2].Reason, "above 255 needs conf") {
 		t.Errorf("%+v", rows)
 	}
 	servers["a:1"] = apache{1, "leader", release34}
-	rows, _ = Check(t.Context(), c, []string{"a:1"})
+	rows = Check(t.Context(), c, []string{"a:1"}).Rows
 	if !strings.Contains(rows[1].Reason, "omit --ensemble") {
 		t.Errorf("with only ZooKeeper 3.4: %+v", rows)
 	}
@@ -189,7 +195,8 @@ func TestCheckRealServers(t *testing.T) {
 					given = []string{e.Addr(3)}
 				}
 
-				rows, summary := Check(t.Context(), c, given)
+				v := Check(t.Context(), c, given)
+				rows, summary := v.Rows, v.Summary
 				if tt.wantErr != "" {
 					if len(rows) != 2 || !notReady(rows[1]) || !strings.Contains(rows[1].Reason, tt.wantErr) {
 						t.Errorf("%v", rows)
@@ -201,7 +208,8 @@ func TestCheckRealServers(t *testing.T) {
 					t.Fatalf("%v: %s", rows, summary)
 				}
 				e.Stop(1)
-				rows, summary = Check(t.Context(), c, given)
+				v = Check(t.Context(), c, given)
+				rows, summary = v.Rows, v.Summary
 				if rows[1].State != words.Down || summary != "2 of 3 voters are ready; the ensemble can lose 0" {
 					t.Errorf("without a voter: %v: %s", rows, summary)
 				}
@@ -223,7 +231,7 @@ func TestCheckFindsTheSameServerTwiceWithoutConf(t *testing.T) {
 		dial := testnet.NetDial(t)
 		c := words.Client{Timeout: servertest.Patience}
 		c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) { return dial(ctx, network, e.Addr(1)) }
-		rows, _ := Check(t.Context(), c, []string{e.Addr(1)})
+		rows := Check(t.Context(), c, []string{e.Addr(1)}).Rows
 		if len(rows) != 2 || rows[1].Addr != "server.2" || !strings.Contains(rows[1].Reason, "pass its client address") {
 			t.Errorf("%v", rows)
 		}

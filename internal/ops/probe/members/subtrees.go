@@ -31,11 +31,8 @@ func warnOfSubtrees(ctx context.Context, c words.Client, rows []words.Status) {
 		if !known[i] && !isApache(ctx, c, row.Addr) {
 			continue
 		}
-		if row.Warning != "" {
-			row.Warning += ". "
-		}
-		row.Warning += fmt.Sprintf("it lacks the acl.subtrees entry %s, which another member has, "+
-			"so applications may not be isolated. Run paddock doctor", wanted[lacking])
+		row.Warn(fmt.Sprintf("it lacks the acl.subtrees entry %s, which another member has, "+
+			"so applications may not be isolated. Run paddock doctor", wanted[lacking]))
 	}
 }
 

@@ -5,6 +5,7 @@ package words
 import (
 	"context"
 	"strings"
+	"time"
 
 	"paddock/internal/consensus/diag"
 )
@@ -22,10 +23,20 @@ type Lineage struct {
 
 	SecondEnsemble string // an alarm about split brain, with the remedy
 	Warning        string // failures that do not affect readiness
+	Unsafe         bool   // the warning says that a restart may lose writes or the quorum
 	AdminURL       string // only for clients on the server's host
+	Members        string // as in quorum.Config.Outline; "" from a standalone server, and from one that lacks link
 
 	Reason         diag.ReasonKind // "" if the server is ready
 	QuorumTLSFails bool
+}
+
+// Unreachable sends link, and returns the voters to which the server cannot open a new connection, or "".
+func (c Client) Unreachable(ctx context.Context, addr string) (string, error) {
+	const testTime = 3 * time.Second // the server waits for two
+	c.Timeout += testTime
+	text, err := c.Ask(ctx, addr, "link")
+	return Pairs(text, "\n", ": ")["unreachable"], err
 }
 
 // Lineage sends lnge. After an error, the result is zero.
@@ -44,6 +55,8 @@ func (c Client) Lineage(ctx context.Context, addr string) (Lineage, error) {
 		Successor:      f["Successor"] == "true",
 		SecondEnsemble: f["Second ensemble"],
 		Warning:        f["Warning"],
+		Unsafe:         f["Restart is unsafe"] == "true",
+		Members:        f["Members"],
 		AdminURL:       f["Admin"],
 		Reason:         diag.ReasonKind(f["Reason"]),
 		QuorumTLSFails: f["Quorum TLS fails"] == "true",

@@ -51,8 +51,9 @@ type Session struct {
 	closed chan struct{}
 
 	// The pool's mutex guards these.
-	users int
-	idle  *time.Timer
+	users     int
+	forgotten bool // it closes as soon as it has no users
+	idle      *time.Timer
 }
 
 // NewPool returns a pool with at most limit sessions for each ensemble.
@@ -73,6 +74,25 @@ func (p *Pool) Open(e *Ensemble, credentials []dial.Credential) (*Session, error
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.add(&Session{ensemble: e, credentials: credentials})
+}
+
+// Forget closes the shared session with these credentials once no call uses it, so that they leave the memory.
+// It owns no ephemeral znodes, and another caller with the same credentials gets a new one.
+func (p *Pool) Forget(e *Ensemble, credentials []dial.Credential) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range slices.Clone(p.sessions[e]) {
+		if !s.shared || s.common() || !s.Has(e, credentials) {
+			continue
+		}
+		s.forgotten = true
+		if s.idle != nil {
+			s.idle.Stop()
+		}
+		if s.users == 0 {
+			p.remove(s)
+		}
+	}
 }
 
 func (p *Pool) share(e *Ensemble, credentials []dial.Credential) (*Session, error) {
@@ -207,6 +227,10 @@ func (s *Session) Release() {
 	}
 	if s.idle != nil {
 		s.idle.Stop()
+	}
+	if s.forgotten {
+		p.remove(s)
+		return
 	}
 	s.idle = time.AfterFunc(idleTime, func() {
 		p.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paddock/internal/ops/probe/doctor"
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
 	"paddock/internal/web/console/api"
@@ -19,10 +20,12 @@ import (
 type overview struct {
 	Time    time.Time `json:"time"`
 	Members []member  `json:"members"`
+	Health  health    `json:"health"`
 	Notes   []string  `json:"notes"`
 	Admin   bool      `json:"admin"` // the console knows admin servers
 
 	roster roster
+	survey members.Survey
 }
 
 type member struct {
@@ -42,17 +45,18 @@ func (o *Operator) ensemble(c *api.Call) error {
 }
 
 func (s *state) takeOverview(ctx context.Context) (overview, error) {
-	r, vitals, err := s.poll(ctx, s.overview.value) // get holds its mutex
-	if err != nil {
-		return overview{}, err
+	f, vitals := s.poll(ctx, s.overview.value) // get holds its mutex
+	if f.err != nil {
+		return overview{}, f.err
 	}
-	v := overview{Time: time.Now().UTC(), Notes: []string{}, Admin: len(s.Admin) > 0, roster: r}
+	r := f.roster
+	v := overview{Time: time.Now().UTC(), Notes: []string{}, Admin: len(s.Admin) > 0, roster: r, survey: f.survey}
 	if r.note != "" {
 		v.Notes = append(v.Notes, r.note)
 	}
 	var refusing []string
 	for _, m := range r.List {
-		own := top.NoVitals(words.Status{State: "unknown", Reason: "its line in the server list has no client address: name it in --server"})
+		own := top.NoVitals(words.Status{State: words.Unknown, Reason: noAddress})
 		if i := slices.IndexFunc(vitals, func(v top.Vitals) bool { return v.Addr == m.Addr }); i >= 0 {
 			own = vitals[i]
 		}
@@ -69,7 +73,28 @@ func (s *state) takeOverview(ctx context.Context) (overview, error) {
 		v.Notes = append(v.Notes, "To see latency and flush time, add mntr to 4lw.commands.whitelist of "+strings.Join(refusing, ", ")+".")
 	}
 	s.points.add(v)
+	s.judge(ctx, &v)
 	return v, nil
+}
+
+const noAddress = "the console does not know its client address: name it in --server"
+
+// judge adds the verdict to v, with its states and the members that the console cannot see.
+func (s *state) judge(ctx context.Context, v *overview) {
+	rows := make([]words.Status, len(v.Members))
+	for i, m := range v.Members {
+		rows[i] = m.Status
+		rows[i].ID = m.ID
+	}
+	verdict := v.survey.Judge(ctx, s.Words(), rows)
+	for i, row := range verdict.Rows {
+		if i == len(v.Members) {
+			row.Addr, row.Reason = "", noAddress
+			v.Members = append(v.Members, member{Vitals: top.NoVitals(row)})
+		}
+		v.Members[i].ID, v.Members[i].Status = row.ID, row
+	}
+	v.Health = healthOf(verdict, v.roster.given)
 }
 
 // behindBalancer keeps only whether the address is served, because each response may be another server's.

@@ -88,7 +88,13 @@ func handToChosen(c *api.Call) (handed, error) {
 		return a.HandOver(c.Context(), to)
 	})
 	refusal, refused := errors.AsType[*control.Refusal](err)
+	advised, hasAdvice := errors.AsType[*control.AdvisedError](err)
 	switch {
+	case hasAdvice && advised.Leader != "":
+		return handed{}, noHandOver("only the leader can choose its successor, and the console cannot reach the " +
+			"admin server of " + advised.Leader).
+			WithHint("Choose any member instead, or start the console with every voter's admin server in --admin. " +
+				"An admin server listens only on loopback unless admin.serverAddress is set.")
 	case refused && (refusal.Status == http.StatusConflict || refusal.Status == http.StatusUnprocessableEntity):
 		return handed{}, noHandOver(err.Error())
 	case errors.Is(err, control.ErrNotPaddock), refused && refusal.Status == http.StatusNotFound:

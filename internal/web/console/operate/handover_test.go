@@ -36,6 +36,14 @@ func TestHandOverToAChosenMember(t *testing.T) {
 			t.Errorf("the followers' errors bury the reason: %s", refused.Body)
 		}
 
+		local := consoletest.Ensemble(t, "default", e.Addr())
+		local.Admin = known.Admin[1:2]
+		refused = consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{local}}).Do("POST", route+"3", nil).
+			Want(http.StatusConflict, "admin server of server 1", "Choose any member")
+		if strings.Contains(refused.Body, "run the command") {
+			t.Errorf("the advice is for the command line: %s", refused.Body)
+		}
+
 		// With a closed znode, only those who may read all znodes are operators.
 		closed := []zk.ACL{{Scheme: "ip", ID: "192.0.2.1", Perms: zk.PermAll}}
 		create(t, servertest.Connect(t, e.Addr(1)), "/closed", "", closed)

@@ -100,7 +100,7 @@ func TestEndSessionWithOperatorsOnly(t *testing.T) {
 		s := servertest.Start(t, opt)
 		holder := servertest.Connect(t, s.Addr())
 		c := withAdmin(t, s, console.Options{})
-		c.Do("DELETE", sessionURL(holder), nil).Want(http.StatusForbidden, "from admin.operators", "Under Credentials")
+		c.Do("DELETE", sessionURL(holder), nil).Want(http.StatusForbidden, "from admin.operators", "under Credentials", "paddock admin end-session 0x")
 		c.As("digest:super:wrong").Do("DELETE", sessionURL(holder), nil).Want(http.StatusForbidden)
 		c.As("digest:super:test").Do("DELETE", sessionURL(holder), nil).Want(http.StatusOK)
 	})

@@ -90,6 +90,28 @@ func TestAFrozenMemberDelaysNoNewsOfTheOthers(t *testing.T) {
 	})
 }
 
+func TestHealthWithTheDefaultWhitelist(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		e := servertest.NewEnsemble(t, "ppp", options(keys{"4lw.commands.whitelist": "srvr"}))
+		e.Start()
+		e.Leader()
+		all, one := consoletest.For(t, e.Addr(), ""), consoletest.For(t, e.Addr(1), "")
+		want := func(c *consoletest.Client, texts ...string) {
+			t.Helper()
+			time.Sleep(time.Minute) // longer than the console keeps the list
+			c.Get("/api/v1/ensemble").Want(http.StatusOK, texts...)
+		}
+		want(all, `"tone":"good","count":"3 of 3 ready","quorum":"yes"`, "can lose 1")
+		want(one, `"tone":"warning","count":"1 ready, cannot see 2","quorum":"yes"`)
+		one.Get("/api/v1/whitelist").Want(http.StatusOK, ",hand,")
+		e.Stop(1)
+		want(all, `"tone":"warning","count":"2 of 3 ready","quorum":"yes"`, "can lose 0")
+		want(one, `"quorum":"unknown"`, "own server is down, and it cannot see the other members")
+		e.Stop(2)
+		want(all, `"tone":"bad","count":"0 of 3 ready","quorum":"no"`, "The ensemble has no quorum")
+	})
+}
+
 func TestMembersBehindALoadBalancer(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		e := startEnsemble(t)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paddock/internal/ops/probe/members"
 	"paddock/internal/ops/probe/top"
 	"paddock/internal/ops/probe/words"
 )
@@ -23,12 +24,13 @@ type pending struct {
 
 type found struct {
 	roster
-	err error
+	survey members.Survey
+	err    error
 }
 
 // poll returns the members and their vitals. While a page keeps asking, it waits long only for the members that were
 // up. Otherwise one frozen member would delay the news of the next.
-func (s *state) poll(ctx context.Context, last overview) (roster, []top.Vitals, error) {
+func (s *state) poll(ctx context.Context, last overview) (found, []top.Vitals) {
 	afterPause := time.Since(last.Time) > freshMembers
 	if afterPause {
 		s.pending = pending{probes: map[string]chan words.Status{}}
@@ -38,12 +40,12 @@ func (s *state) poll(ctx context.Context, last overview) (roster, []top.Vitals, 
 	vitals := s.askVitals(ctx, r.Addrs(), last.Members)
 	next, done := s.search(ctx, afterPause && !anyDown(vitals))
 	if !done {
-		return r, vitals, nil
+		return found{roster: r, survey: last.survey}, vitals
 	}
 	if next.err == nil && !slices.Equal(next.Addrs(), r.Addrs()) {
 		vitals = s.askVitals(ctx, next.Addrs(), last.Members)
 	}
-	return next.roster, vitals, next.err
+	return next, vitals
 }
 
 func anyDown(vitals []top.Vitals) bool {
@@ -56,6 +58,7 @@ func (s *state) search(ctx context.Context, wait bool) (found, bool) {
 	if s.pending.search == nil {
 		s.pending.search = inBackground(ctx, func(ctx context.Context) (f found) {
 			f.roster, f.err = s.members(ctx)
+			f.survey = s.takeSurvey(ctx, f.roster)
 			return f
 		})
 	}

@@ -93,6 +93,11 @@ func checkHolder(c *api.Call, id proto.SessionID) error {
 func askAdmin(c *api.Call, end func(control.Admin, context.Context, proto.SessionID) (control.Ended, error),
 	id proto.SessionID) (control.Ended, error) {
 	ended, err := withDigests(c, func(a control.Admin) (control.Ended, error) { return end(a, c.Context(), id) })
+	if control.Unauthorized(err) {
+		return ended, api.Errorf(http.StatusForbidden, "NoAuth", "%v", err).
+			WithHint("Run paddock admin end-session " + id.String() + " on a server's host, as root or as the " +
+				"server's user. Or, under Credentials, add the login of a user in admin.operators.")
+	}
 	if err != nil {
 		return ended, adminError(err)
 	}
@@ -119,6 +124,9 @@ func withDigests[T any](c *api.Call, ask func(control.Admin) (T, error)) (result
 }
 
 func adminError(err error) error {
+	if advised, ok := errors.AsType[*control.AdvisedError](err); ok {
+		err = advised.Cause
+	}
 	refusal, refused := errors.AsType[*control.Refusal](err)
 	switch {
 	case control.Unauthorized(err):

@@ -41,7 +41,8 @@ func (o *Operator) whitelistLine(c *api.Call) error {
 	if paddock {
 		list = append(list, paddockWords...)
 	}
-	mayHandOver := paddock && len(r.List) > 1 && !c.ReadOnly
+	v, _ := s.overview.get(c.Context(), freshMembers, s.takeOverview) // after a failure it has no members
+	mayHandOver := paddock && len(v.Members) > 1 && !c.ReadOnly
 	if mayHandOver {
 		list = append(list, "hand")
 	}

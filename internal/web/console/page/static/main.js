@@ -9,7 +9,7 @@ import { addressOf, here } from './frame/address.js';
 import { bar } from './frame/bar.js';
 import { banner, monitor } from './frame/connection.js';
 import { loginForm } from './frame/login.js';
-import { followOtherTabs, forgetUser } from './frame/logout.js';
+import { followCredentials, followOtherTabs, forgetUser } from './frame/logout.js';
 import { askForName, question, recallName } from './frame/name.js';
 import { pages } from './frame/pages.js';
 import { fill, h, refill } from './lib/dom.js';
@@ -39,6 +39,7 @@ async function restart() {
     const user = about.user ?? '';
     if (about.loggedIn && user !== lastUser) forgetUser();
     if (about.loggedIn) lastUser = user;
+    followCredentials(about);
     const ensemble = chooseEnsemble(about);
     bind(user, ensemble);
     showOwnDialogs();

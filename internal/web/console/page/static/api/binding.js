@@ -14,7 +14,15 @@ export const bound = { owner: '' };
  */
 export function bind(user, ensemble) {
   bound.ensemble = ensemble;
-  bound.owner = ensemble ? JSON.stringify([user, titleOf(ensemble), ensemble.chroot]) : '';
+  bound.owner = ensemble ? ownerOf(user, ensemble) : '';
+}
+
+/**
+ * @param {string} user
+ * @param {Ensemble} ensemble
+ */
+export function ownerOf(user, ensemble) {
+  return JSON.stringify([user, titleOf(ensemble), ensemble.chroot]);
 }
 
 /**

@@ -3,7 +3,6 @@
 // The Ensemble page: the members, their charts, and the hand-over.
 
 import { call } from '../api/client.js';
-import { healthOf } from '../frame/health.js';
 import { h } from '../lib/dom.js';
 import { count, sentence } from '../lib/format.js';
 import { Chart } from '../ui/chart.js';
@@ -57,7 +56,7 @@ export function open({ signal, writable }) {
 
   const again = live(body, signal, 1000, async (visible) => {
     overview = await call('get', '/api/v1/ensemble', { signal: visible });
-    const { time, members, notes } = overview;
+    const { time, members, health, notes } = overview;
     const news = await call('get', '/api/v1/ensemble/points', { query: { after: points.at(-1)?.time }, signal: visible });
     const within = (/** @type {number} */ ms) => (/** @type {{time: string}} */ point) => Date.parse(time) - Date.parse(point.time) <= ms;
     points = [...points, ...news.points].filter(within(hour));
@@ -70,7 +69,6 @@ export function open({ signal, writable }) {
     }
     board.hidden = false;
     handOver.hidden = !writable || members.length < 2 || !members.some(({ paddock, mode }) => paddock && mode);
-    const health = healthOf(members);
     const lacksWords = notes.some(asksForWord) || (lackedWords && ['warning', 'bad'].includes(health.tone)); // a member that restarts asks for nothing
     const states = members.map(({ address, state, mode }) => `${address} ${state} ${mode}`).join();
     if (states !== (lastStates ?? states)) doctor.examine();
@@ -79,7 +77,7 @@ export function open({ signal, writable }) {
     lackedWords = lacksWords;
     lastStates = states;
     verdict.replaceChildren(badge(health.count, health.tone));
-    return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', null, memberTable(members))];
+    return [h('div', { class: 'stack' }, await notices([...notes, ...doctorAsks], visible)), card('Members', health.summary && h('span', { class: 'muted' }, sentence(health.summary)), memberTable(members))];
   });
   const doctor = doctorCard(signal, (asks) => (doctorAsks = asks));
 
@@ -96,13 +94,17 @@ function memberTable(members) {
   const number = (/** @type {string} */ title, /** @type {'lag' | 'znodes' | 'connections'} */ key) =>
     ({ title, class: 'number', cell: (/** @type {Member} */ member) => (member[key] === null ? '–' : count(member[key])) });
   return table('Server list', [
-    { title: 'Member', cell: (member) => h('span', { class: `swatch series-${members.indexOf(member) % 6}` },
-      member.id && h('strong', {}, nameOf(member)), h('span', { class: 'mono' }, member.address || member.host)) },
+    { title: 'Member', class: 'wide', cell: (member) => [
+      h('span', { class: `swatch series-${members.indexOf(member) % 6}` },
+        member.id && h('strong', {}, nameOf(member)), h('span', { class: 'mono' }, member.address || member.host)),
+      member.reason && cause(member.reason),
+      member.warning && h('div', { class: 'muted' }, `Warning: ${member.warning}`),
+    ] },
     { title: 'Role', cell: ({ state, mode }) => (state === 'ready'
       ? badge(mode ?? state, mode === 'leader' || mode === 'standalone' ? 'good' : 'plain')
       : badge(mode ?? state.replace('-', ' '), state === 'down' ? 'bad' : 'warning')) },
     number('Lag', 'lag'),
-    { title: 'Version', class: 'wide', cell: ({ version, reason }) => [version, reason && cause(reason)] },
+    { title: 'Version', cell: ({ version }) => version },
     { title: 'Zxid', class: 'number mono', cell: ({ zxid }) => zxid ?? '–' },
     number('Znodes', 'znodes'),
     number('Connections', 'connections'),

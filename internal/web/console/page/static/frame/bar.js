@@ -9,7 +9,7 @@ import { icon } from '../ui/icons.js';
 import { switchTheme } from '../ui/theme.js';
 import { addressOf, go, here } from './address.js';
 import { indicator } from './connection.js';
-import { editCredentials } from './login.js';
+import { editCredentials, logIn } from './login.js';
 import { logOut } from './logout.js';
 import { editName } from './name.js';
 import { pages } from './pages.js';
@@ -48,6 +48,7 @@ export function bar(about, context) {
         icon('edit'), h('span', {}, about.name || 'Set name')),
       iconButton('theme', 'Switch between light and dark', switchTheme),
       about.user && h('span', { class: 'user muted', title: `Logged in as ${about.user}` }, about.user),
+      !about.loggedIn && about.logins.includes('password') && button('Log in', () => logIn(restart), { kind: 'quiet' }),
       hasLogin && button('Log out', () => logOut(restart), { kind: 'quiet' })),
   ];
 }

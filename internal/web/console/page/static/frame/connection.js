@@ -7,7 +7,8 @@ import { hasCode, isOutage } from '../api/failure.js';
 import { assign, h, refill } from '../lib/dom.js';
 import { sleep, whileVisible } from '../lib/tasks.js';
 import { notice } from '../ui/states.js';
-import { healthOf } from './health.js';
+
+/** @import { Schemas } from '../api/client.js' */
 
 export const indicator = h('div');
 export const banner = h('div', { class: 'outage', role: 'status', hidden: true });
@@ -20,9 +21,8 @@ export function monitor(signal) {
   let doubt = new AbortController();
   /** @type {string | undefined} Of the connection. It is undefined until the first response. */
   let outage;
-  /** @type {ReturnType<typeof healthOf> | undefined} */
+  /** @type {Schemas['Health'] | undefined} */
   let health;
-  let wereReady = 0;
 
   function update() {
     const problem = health?.problem || outage;
@@ -51,8 +51,7 @@ export function monitor(signal) {
     while (!visible.aborted) {
       const news = await call('get', '/api/v1/ensemble', { signal: visible }).catch(() => undefined);
       if (visible.aborted) return;
-      health = news && healthOf(news.members, wereReady);
-      wereReady = Math.max(wereReady, health?.ready ?? 0);
+      health = news?.health;
       update();
       await sleep(1000, visible);
     }
@@ -63,7 +62,7 @@ export function monitor(signal) {
 function outageOf(error) {
   if (hasCode(error, 'Offline')) return 'The console is not responding.';
   if (hasCode(error, 'AuthFailed')) return 'The server rejected the credentials.';
-  return isOutage(error) ? 'The ensemble is not responding.' : '';
+  return isOutage(error) ? 'The console has no session with the ensemble.' : '';
 }
 
 /**

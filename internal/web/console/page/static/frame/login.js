@@ -53,6 +53,21 @@ export function loginForm(ways, done) {
 }
 
 /**
+ * Opens the login for a person who can use some ensembles without one.
+ * @param {() => unknown} done
+ */
+export function logIn(done) {
+  const user = textInput({ required: true, autocomplete: 'username' });
+  const password = textInput({ type: 'password', required: true, autocomplete: 'current-password' });
+  async function run() {
+    await call('post', '/api/v1/login', { body: { user: user.value, password: password.value } });
+    done();
+  }
+
+  openDialog('Log in', { content: [field('User', user), field('Password', password)], action: { label: 'Log in', run } });
+}
+
+/**
  * Opens the dialog that adds credentials to the person's own session, or forgets them.
  * @param {Context} context
  */

@@ -2,7 +2,7 @@
 
 // Log out, and clearing credentials. Somebody else may sit at the browser next, so no tab keeps anything.
 
-import { bound } from '../api/binding.js';
+import { bound, ownerOf } from '../api/binding.js';
 import { call } from '../api/client.js';
 import { describe, Failure } from '../api/failure.js';
 import { h } from '../lib/dom.js';
@@ -10,8 +10,10 @@ import { discardDialogs, openDialog } from '../ui/dialog.js';
 import { pathText } from '../ui/path.js';
 import { notice } from '../ui/states.js';
 import { clearToasts } from '../ui/toast.js';
-import { discardDrafts, unsavedPaths } from './drafts.js';
+import { concealDrafts, discardDrafts, unsavedPaths } from './drafts.js';
 import { forgetName } from './name.js';
+
+/** @import { Schemas } from '../api/client.js' */
 
 const tabs = new BroadcastChannel(`logout ${document.baseURI}`);
 
@@ -20,6 +22,24 @@ export function forgetUser(owner = '') {
   discardDrafts(owner);
   discardDialogs(owner);
   clearToasts();
+}
+
+/** @type {Map<string, string[]>} The credentials that the page has last seen, by owner. */
+let held = new Map();
+
+/**
+ * Hides what was read with credentials that are gone, as after a restart of the console. The login may be the same.
+ * @param {Schemas['Console']} about
+ */
+export function followCredentials({ user = '', ensembles }) {
+  const before = held;
+  held = new Map(ensembles.map((ensemble) => [ownerOf(user, ensemble), ensemble.credentials.map((one) => JSON.stringify(one))]));
+  for (const [owner, credentials] of before) {
+    if (credentials.every((one) => held.get(owner)?.includes(one))) continue;
+    concealDrafts(owner);
+    discardDialogs(owner);
+    clearToasts();
+  }
 }
 
 /**

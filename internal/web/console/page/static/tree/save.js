@@ -21,6 +21,7 @@ import { orMerge, resolve, whatHappened } from './merge.js';
  * @property {Schemas['ValueView']} chosen The part of the view that was not guessed.
  * @property {string} text
  * @property {boolean} isNull
+ * @property {boolean} [concealed] The credentials that have read it are gone, so it waits until its znode can be read.
  */
 
 /**

@@ -2,7 +2,7 @@
 
 // The value of a znode: the ways to see it, and its editor.
 
-import { draftKey, drafts } from '../frame/drafts.js';
+import { announceDrafts, draftKey, drafts } from '../frame/drafts.js';
 import { fill, h, refill } from '../lib/dom.js';
 import { bytes, sentence } from '../lib/format.js';
 import { code, withLineNumbers } from '../ui/code.js';
@@ -40,7 +40,9 @@ export function valueCard({ writable }, path, read) {
   let editsNext = false;
 
   function draw() {
-    const draft = writable ? drafts.get(key) : undefined;
+    const kept = drafts.get(key);
+    if (kept && znode) kept.concealed = false;
+    const draft = writable && !kept?.concealed ? kept : undefined;
     element.hidden = !draft && !znode;
     if (draft) {
       if (draft !== editing) openEditor(draft);
@@ -101,6 +103,7 @@ export function valueCard({ writable }, path, read) {
 
   function closeEditor() {
     drafts.delete(key);
+    announceDrafts();
     draw();
     [...tools.querySelectorAll('button')].at(-1)?.focus();
     read();
@@ -119,6 +122,8 @@ export function valueCard({ writable }, path, read) {
     editor.value = draft.text;
     editor.setSelectionRange(0, 0);
     editor.addEventListener('input', () => Object.assign(draft, { text: editor.value, isNull: (none.input.checked = false) }));
+    editor.addEventListener('input', announceDrafts);
+    none.element.addEventListener('change', announceDrafts);
     editor.addEventListener('keydown', (event) => {
       if (!(event.ctrlKey || event.metaKey) || (event.key !== 'Enter' && event.key !== 's')) return;
       event.preventDefault();
