@@ -30,7 +30,8 @@ func handOverCommand() *cobra.Command {
 		Short: "transfer leadership to another server",
 		Long: `Transfer leadership to the most up-to-date follower, as a leader does automatically
 on SIGTERM. No requests are lost and no clients are disconnected; writes pause for
-tens of milliseconds.
+tens of milliseconds. The leader refuses if it cannot open the connections that the
+election needs, as with expired certificates.
 
 Without --to, pass client addresses or a connect string (default 127.0.0.1:2181). The
 servers are tried in turn until the leader is found. Its zoo.cfg must explicitly allow
