@@ -203,9 +203,13 @@ func TestDashboardAndAlerts(t *testing.T) {
 		}
 	}
 	prom.get("rules", &rules)
-	comparison := regexp.MustCompile(` (?:[<>]|==|or|and on ?\(.*?\)) `)
+	comparison := regexp.MustCompile(` (?:[<>]|==|or|(?:and|unless)(?: on ?\(.*?\))?) `)
 	for _, rule := range rules.Groups[0].Rules {
 		for _, side := range comparison.Split(rule.Query, -1) {
+			side = strings.TrimLeft(side, "(") // a group can span several comparisons
+			for strings.Count(side, ")") > strings.Count(side, "(") && strings.HasSuffix(side, ")") {
+				side = side[:len(side)-1]
+			}
 			if strings.ContainsAny(side, "_{") && !withoutSeries.MatchString(rule.Name) {
 				await(side)
 			}
