@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paddock/internal/data/storage"
@@ -115,6 +116,7 @@ func TestDeletionAfterAGapIsALaterChange(t *testing.T) {
 			server.Restart()
 		}
 		s.c = s.connect("")
+		synctest.Wait() // the last start replaces a snapshot in the background
 		s.must(os.CopyFS(s.dir, os.DirFS(filepath.Join(server.DataDir(), "version-2"))))
 		s.must(os.Remove(filepath.Join(s.dir, "log.5")))
 		q := past.Query{Path: "/a", Since: past.AtZxid(3), Until: past.AtZxid(3)}
