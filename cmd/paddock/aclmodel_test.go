@@ -146,7 +146,8 @@ func (r *modelRun) written() []string {
 
 // check returns the first violation of the invariants that concern a single run.
 func (r *modelRun) check() error {
-	for _, check := range []func() error{r.checkAtomic, r.checkPublication, r.checkInvention, r.checkHandOver, r.checkOrder} {
+	checks := []func() error{r.checkAtomic, r.checkPublication, r.checkInvention, r.checkHandOver, r.checkOrder}
+	for _, check := range checks {
 		if err := check(); err != nil {
 			return err
 		}

@@ -314,7 +314,8 @@ func (s *stage) require(r *modelRun, holds bool, violation string) {
 	for i, state := range slices.Concat(s.history[:1], r.states) {
 		fmt.Fprintf(&states, "%s:\n%v", []string{"the source", "the start", "then"}[min(i, 2)], state)
 	}
-	s.t.Fatalf("%s\n%v\nconsent %t, status %d: %s\n%s\n%s", violation, s.aclCase, r.consent, r.status, r.output, s.file, &states)
+	s.t.Fatalf("%s\n%v\nconsent %t, status %d: %s\n%s\n%s",
+		violation, s.aclCase, r.consent, r.status, r.output, s.file, &states)
 }
 
 func (s *stage) run(how attempt) *modelRun {
@@ -366,7 +367,8 @@ func (s *stage) runCommand(how attempt) (status int, output string) {
 	newCommand := restoreCommand
 	if s.tool == undoTool {
 		newCommand = undoCommand
-		args = slices.Concat(args, s.flags, []string{s.to, "--since", (s.since + 1).String(), "--until", s.until.String()})
+		args = append(args, s.to, "--since", (s.since + 1).String(), "--until", s.until.String())
+		args = append(args, s.flags...)
 	} else {
 		args = append(args, "--path", s.to, "--at", s.since.String())
 	}
