@@ -84,7 +84,13 @@ func diffCommand() *cobra.Command {
 		Use:     "diff POINT POINT [PATH]",
 		Short:   "print the znodes that differ between two points in time",
 		Example: "  paddock diff 1h now /config --from /etc/zookeeper/zoo.cfg --data",
-		Args:    pastArgs(&opt, 2, &opt.Since, &opt.Until),
+		Args: func(cmd *cobra.Command, args []string) error {
+			err := pastArgs(&opt, 2, &opt.Since, &opt.Until)(cmd, args)
+			if err != nil && len(args) > 0 && new(past.Moment).Set(args[0]) != nil {
+				return fmt.Errorf("%w\nTo compare a file with a running server, write: paddock cli diff FILE", err)
+			}
+			return err
+		},
 	})
 	cmd.Flags().BoolVar(&opt.data, "data", false, "print znode data")
 	return cmd

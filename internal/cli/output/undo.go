@@ -18,9 +18,18 @@ import (
 // maxLeft limits the list of left paths in the text of a real run.
 const maxLeft = 50
 
+// An UndoReport is what UndoPlan needs besides the plan.
+type UndoReport struct {
+	Authors              past.Authors
+	Server               string
+	TakeBack             string // a command, or ""
+	DryRun, JSON, Screen bool
+}
+
 // UndoPlan prints the summary of undo or restore --path. Before it come each change of a dry run, and the paths that
 // are left.
-func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, server string, dryRun, asJSON bool) error {
+func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, r UndoReport) error {
+	authors, dryRun, asJSON := r.Authors, r.DryRun, r.JSON
 	out := bufio.NewWriter(w) // it keeps the first error
 	line := func(fields map[string]any, text string) {
 		if asJSON {
@@ -48,13 +57,13 @@ func UndoPlan(w io.Writer, t *undo.Target, p *undo.Plan, authors past.Authors, s
 	}
 	s := p.Summary()
 	from, to := p.Moments()
-	text := UndoSummary(p)
+	text := UndoSummary(p, r.Screen)
 	if dryRun {
 		text += " (dry run)"
 	}
 	line(map[string]any{"created": s.Created, "set": s.Set, "aclsSet": s.ACLsSet, "deleted": s.Deleted, "raised": s.Raised,
 		"transactions": p.Transactions(), "warnings": append([]string{}, p.Warnings()...), "dryRun": dryRun,
-		"server": server, "from": from.Zxid.String(), "to": to.Zxid.String(),
+		"server": r.Server, "takeBack": r.TakeBack, "from": from.Zxid.String(), "to": to.Zxid.String(),
 		"left":           leftJSON,
 		"gaps":           append([]string{}, p.Gaps()...),
 		"notes":          append([]string{}, p.Notes...),
@@ -74,11 +83,25 @@ type leftPath struct {
 // UndoLeft describes a path that a plan leaves.
 func UndoLeft(l undo.Left) string { return fmt.Sprintf("left %s: %s", l.Path, l.Why()) }
 
-// UndoSummary counts the changes of a plan.
-func UndoSummary(p *undo.Plan) string {
-	s := p.Summary()
-	text := fmt.Sprintf("%d created, %d set, %d ACLs set, %d deleted, %d raised, in %d transaction",
-		s.Created, s.Set, s.ACLsSet, s.Deleted, s.Raised, p.Transactions())
+// UndoSummary counts the changes of a plan. Scripts get every count, and a screen only those above zero.
+func UndoSummary(p *undo.Plan, screen bool) string {
+	s, raised := p.Summary(), "raised"
+	if screen {
+		raised = "versions raised"
+	}
+	var text string
+	for _, count := range []struct {
+		n    int
+		what string
+	}{{s.Created, "created"}, {s.Set, "set"}, {s.ACLsSet, "ACLs set"}, {s.Deleted, "deleted"}, {s.Raised, raised}} {
+		if count.n > 0 || !screen {
+			text += fmt.Sprintf("%d %s, ", count.n, count.what)
+		}
+	}
+	if text == "" {
+		return "0 changes"
+	}
+	text += fmt.Sprintf("in %d transaction", p.Transactions())
 	if p.Transactions() != 1 {
 		text += "s"
 	}

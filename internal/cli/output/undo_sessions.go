@@ -60,6 +60,9 @@ func undoSessionsJSON(list []undo.Session, authors past.Authors) []map[string]an
 		if s.ACLs > 0 {
 			objects[len(objects)-1]["aclChanges"] = s.ACLs
 		}
+		if s.OwnedEphemeral {
+			objects[len(objects)-1]["ownedEphemeral"] = true
+		}
 		if s.Created > 0 {
 			objects[len(objects)-1]["creations"] = s.Created
 		}

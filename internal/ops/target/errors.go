@@ -69,7 +69,17 @@ func (r *Resolver) fromAndServerAdvice(addr string) string {
 // exampleCommand returns a command line with args and the added flags. It keeps the user's flags, so that a dry run
 // stays a dry run, but hides credentials, because errors end up in logs and mail.
 func exampleCommand(args []string, flags ...string) string {
-	var words []string
+	words := QuoteArgs(args)
+	end := slices.Index(words, "--")
+	if end < 0 {
+		end = len(words)
+	}
+	words = slices.Insert(words, end, flags...)
+	return "paddock " + strings.Join(words, " ")
+}
+
+// QuoteArgs quotes arguments for a shell, with placeholders for any credentials.
+func QuoteArgs(args []string) (words []string) {
 	for i, arg := range args {
 		switch {
 		case i > 0 && args[i-1] == "--auth":
@@ -80,12 +90,7 @@ func exampleCommand(args []string, flags ...string) string {
 		arg = urlCredentials.ReplaceAllString(arg, "://USER:PASSWORD@")
 		words = append(words, display.ShellQuote(arg))
 	}
-	end := slices.Index(words, "--")
-	if end < 0 {
-		end = len(words)
-	}
-	words = slices.Insert(words, end, flags...)
-	return "paddock " + strings.Join(words, " ")
+	return words
 }
 
 var urlCredentials = regexp.MustCompile(`://[^/]*:[^/]*@`)

@@ -71,7 +71,8 @@ func (w *Who) HasClient(a Author) bool {
 }
 
 // nextUser finds the commas that separate users, and not those within the name in a certificate.
-var nextUser = regexp.MustCompile(`,[A-Za-z][\w.-]*:`)
+// Each user begins with its scheme, except for the mark of a superuser.
+var nextUser = regexp.MustCompile(`,([A-Za-z][\w.-]*:|super(,|$))`)
 
 // IsUser reports whether name, with or without its scheme, is one of a's users.
 func (a Author) IsUser(name string) bool {

@@ -33,9 +33,10 @@ type search struct {
 	first, last           past.Point // of the selected changes
 	rangeFirst, rangeLast proto.Zxid // of all changes in the range
 	opening               past.Change
-	creations             map[string]bool // by chosen authors, if those are not selected
+	unrequested           unrequested
 	multis                multis
-	deletesOutside        map[proto.Zxid]bool // see Target
+	moves                 moves
+	later                 later
 
 	vanished      map[string]bool       // the paths that were deleted in a gap
 	deletedUnread map[string]proto.Zxid // the first deletion of each record between a gap and the next snapshot
@@ -148,8 +149,8 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 	if z == nil || !tree.Contains(s.root, c.Path) {
 		if path.Base(c.Path) != subtree.ScratchName {
 			s.multis.note(&s.multis.outside, c.Zxid)
-			if s.kinds.Creates && inRange && c.Op == change.Delete && c.Txn == proto.OpMulti {
-				s.deletesOutside[c.Zxid] = true
+			if s.kinds.Creates && inRange {
+				s.moves.noteOutside(c, s.root)
 			}
 		}
 		return
@@ -170,6 +171,7 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 		r = &record{path: z.path}
 	}
 	r.clock = c.Zxid
+	s.later.note(c, z, by)
 	kinds := s.kinds.at(c.Path)
 	switch c.Op {
 	case change.Create:
@@ -193,6 +195,9 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 
 // visitEdit reports whether a change of the value or the ACL is selected.
 func (s *search) visitEdit(r *record, t *track, c past.Change, z *znode, by actor, requested bool) bool {
+	if by == chosen && !requested && (!s.query.IsAnyone() || r.isCreation(z)) {
+		s.unrequested.note(c.Op, z)
+	}
 	if by != chosen || !requested {
 		r.editLater(t, z, by)
 		return false
@@ -219,6 +224,8 @@ func (s *search) visitDelete(r *record, c past.Change, z *znode, by actor, kinds
 	r.deleter = c.Session
 	if kinds.deletions() {
 		s.count(c, z).deleted++
+	} else {
+		s.noteUnrequested(change.Delete, z)
 	}
 	if s.opening.Op == "" {
 		s.opening = c
@@ -231,22 +238,41 @@ func (s *search) visitCreate(r *record, c past.Change, z *znode, by actor, kinds
 		r.recreate(z, other)
 	case r.awaitsRecreation():
 		r.recreate(z, chosen)
-		if kinds.Values && !sameValue(z, r.deleted) {
-			s.count(c, z).set++
-		}
-		if kinds.ACLs && !sameACL(z, r.deleted) {
-			s.count(c, z).acls++
-			s.changes.touch(r.deleter, r.deleted, c.Point) // to choose the recreation, one must choose the deletion
-		}
+		s.visitReplacement(r, c, z, kinds)
 	case kinds.Creates:
 		r.create(z)
+		r.creator = c.Session
 		r.createdChanged = s.vanished[c.Path] // it may be the second half of a save, and the only copy
 		s.count(c, z).created++
 	default:
 		r.recreate(z, other)
-		if !s.query.IsAnyone() && !reserved(c.Path) {
-			s.creations[z.path] = true
-		}
+		s.noteUnrequested(change.Create, z)
+	}
+}
+
+// visitReplacement counts a chosen author's recreation as a change of the value and of the ACL.
+func (s *search) visitReplacement(r *record, c past.Change, z *znode, kinds Kinds) {
+	switch {
+	case sameValue(z, r.deleted):
+	case kinds.Values:
+		s.count(c, z).set++
+	default:
+		s.noteUnrequested(change.SetData, z)
+	}
+	switch {
+	case sameACL(z, r.deleted):
+	case kinds.ACLs:
+		s.count(c, z).acls++
+		s.changes.touch(r.deleter, r.deleted, c.Point) // to choose the recreation, one must choose the deletion
+	default:
+		s.noteUnrequested(change.SetACL, z)
+	}
+}
+
+// noteUnrequested ignores a query for anyone, whose other changes are usually the applications' own work.
+func (s *search) noteUnrequested(op change.Op, z *znode) {
+	if !s.query.IsAnyone() {
+		s.unrequested.note(op, z)
 	}
 }
 

@@ -27,6 +27,10 @@ type Session struct {
 	First, Last                   past.Point
 	Paths                         []string // the topmost ones, nearest to the root first
 	MorePaths                     int      // topmost paths beyond maxPaths
+
+	// OwnedEphemeral means that it owned an ephemeral znode in the range, so it is probably an application.
+	// Only [Target.Sessions] sets it.
+	OwnedEphemeral bool
 }
 
 // Sessions returns the sessions whose changes t reverts, with the most deletions first.
@@ -38,8 +42,13 @@ func (t *Target) Sessions() []Session {
 
 // sumUpChanges frees the tallies, which would take a sixth of a plan's memory.
 func (t *Target) sumUpChanges() {
-	if t.changes != nil {
-		t.sessions, t.changes = t.changes.sessions(t.chroot), nil
+	if t.changes == nil {
+		return
+	}
+	t.sessions, t.changes = t.changes.sessions(t.chroot), nil
+	for i, s := range t.sessions {
+		since, owned := t.owners[int64(s.ID)]
+		t.sessions[i].OwnedEphemeral = owned && since <= t.until
 	}
 }
 

@@ -40,7 +40,9 @@ type Target struct {
 	ephemerals map[string]*znode     // at the moment of a rollback
 	files      *past.Files
 
-	deletesOutside map[proto.Zxid]bool // the multis in the range that deleted a znode outside root
+	moves  moves
+	later  later
+	owners map[int64]proto.Zxid // see replay
 
 	from, to     past.Point // see Plan.Moments
 	since, until proto.Zxid // see Range
@@ -109,8 +111,8 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 		return nil, err
 	}
 	s := &search{replay: newReplay(files, q.Path), query: q, kinds: kinds, choice: choice, changes: tallies{},
-		records: map[string]*record{}, creations: map[string]bool{}, vanished: map[string]bool{},
-		deletedUnread: map[string]proto.Zxid{}, deletesOutside: map[proto.Zxid]bool{}}
+		records: map[string]*record{}, unrequested: unrequested{}, vanished: map[string]bool{},
+		deletedUnread: map[string]proto.Zxid{}, moves: newMoves(), later: newLater()}
 	s.system, s.onACL = kinds.ACLs, noteACL
 	if err := s.read(ctx); err != nil {
 		return nil, err
@@ -120,7 +122,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	t := s.newTarget(s.records, kinds)
 	t.from, t.to, t.since, t.until = s.first, s.last, s.rangeFirst, s.rangeLast
 	t.changes, t.gaps, t.unmatched = s.changes, append(s.gaps, choice.gaps()...), choice.unmatched(q.Path)
-	t.deletesOutside = s.deletesOutside
+	t.moves, t.later, t.owners = s.moves, s.later, s.owners
 	t.notes, t.publicNotes = s.notes(ctx)
 	for key := range s.lost {
 		if kinds.deletions() && s.bereft[key.session] && s.znodes[key.path] == nil {
@@ -148,9 +150,8 @@ func (t *Target) Range() (since, until proto.Zxid) { return t.since, t.until }
 // notes says which work of the chosen authors lies outside the selection. The public ones name no session,
 // transaction or count, and no flag.
 func (s *search) notes(ctx context.Context) (notes, public []string) {
-	if n := len(s.creations); n > 0 {
-		notes = append(notes, fmt.Sprintf("the chosen authors also created %d of the znodes in this subtree; "+
-			"to revert that too, add --creates", n))
+	if len(s.unrequested) > 0 {
+		notes = append(notes, s.unrequested.String())
 	}
 	if m := s.multis; m.count > 0 {
 		const text = "a selected multi also changed znodes outside this subtree, which stay as they are"

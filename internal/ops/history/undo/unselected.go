@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package undo
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"paddock/internal/data/change"
+	"paddock/internal/data/tree"
+	"paddock/internal/ops/history/past"
+	"paddock/proto"
+)
+
+// This file has what a search remembers of the changes that it does not select.
+
+// unrequested holds the paths that chosen authors changed, for each kind that the search does not revert.
+type unrequested map[change.Op]map[string]bool
+
+func (u unrequested) note(op change.Op, z *znode) {
+	if reserved(z.path) {
+		return
+	}
+	if u[op] == nil {
+		u[op] = map[string]bool{}
+	}
+	u[op][z.path] = true
+}
+
+func (u unrequested) String() string {
+	var deeds, flags []string
+	for _, kind := range []struct {
+		op         change.Op
+		deed, flag string
+	}{
+		{change.Delete, "deleted", "--values"}, // only --acls on its own restores no deleted znodes
+		{change.SetData, "changed the values of", "--values"},
+		{change.SetACL, "changed the ACLs of", "--acls"},
+		{change.Create, "created", "--creates"},
+	} {
+		if n := len(u[kind.op]); n > 0 {
+			deeds = append(deeds, fmt.Sprint(kind.deed, " ", n))
+			flags = append(flags, kind.flag)
+		}
+	}
+	return fmt.Sprintf("the chosen authors also %s of the znodes in this subtree; to revert that too, add %s",
+		strings.Join(deeds, " and "), strings.Join(slices.Compact(flags), " "))
+}
+
+// moves finds the sessions that deleted a znode outside the subtree. What they created in it may be the other half
+// of a move, which can take several transactions and need not keep any name.
+type moves struct {
+	scope map[int64]string // for each session, the lowest path that contains the subtree and those deletions
+	locks map[string]bool  // ephemeral znodes outside the subtree, whose deletion loses nothing
+}
+
+func newMoves() moves { return moves{scope: map[int64]string{}, locks: map[string]bool{}} }
+
+func (m moves) noteOutside(c past.Change, root string) {
+	switch {
+	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
+		m.locks[c.Path] = true
+	case c.Op != change.Delete:
+	case m.locks[c.Path], byServer(c):
+		delete(m.locks, c.Path)
+	default:
+		if wider := m.scope[c.Session]; wider != "" {
+			root = wider
+		}
+		for !tree.Contains(root, c.Path) {
+			root = path.Dir(root)
+		}
+		m.scope[c.Session] = root
+	}
+}
+
+// later holds the changes that other clients made to a path after a selected change.
+type later struct {
+	changes tallies
+	found   map[string]*znode // what they found after the last selected change; nil for a missing znode
+}
+
+func newLater() later { return later{changes: tallies{}, found: map[string]*znode{}} }
+
+func (l later) note(c past.Change, z *znode, by actor) {
+	if by == chosen {
+		delete(l.found, z.path)
+	}
+	if by != other {
+		return
+	}
+	t, before := l.changes.touch(c.Session, z, c.Point), z
+	switch c.Op {
+	case change.Create:
+		t.created++
+		before = nil
+	case change.Delete:
+		t.deleted++
+	case change.SetData:
+		t.set++
+	case change.SetACL:
+		t.acls++
+	}
+	if _, seen := l.found[z.path]; !seen {
+		if before != nil {
+			before = new(*before)
+		}
+		l.found[z.path] = before
+	}
+}
+
+// cancelOut reports whether the later changes have brought a path back to what they found. now is nil if it is missing.
+func (l later) cancelOut(at string, now *znode) bool {
+	found, changed := l.found[at]
+	if !changed || found == nil || now == nil {
+		return changed && found == now
+	}
+	return sameValue(found, now) && sameACL(found, now)
+}
