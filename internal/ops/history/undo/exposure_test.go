@@ -49,3 +49,19 @@ func TestReopenedParentDoesNotHoldItsChildBack(t *testing.T) {
 		s.expect(child, "last", 0)
 	})
 }
+
+// The reverted ACL is open again, but a value that a colleague wrote while it was closed has never been public.
+func TestValueWrittenWhileClosedIsNotPublished(t *testing.T) {
+	onAnyServer(t, func(t *testing.T) {
+		s := newSite(t)
+		db, colleague := s.root+"/db", s.anonymous()
+		closed := []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}, own(zk.PermAll)[0]}
+		s.do(create(db, "public"))
+		q := past.Query{Path: s.root, Since: s.now(), Who: only(s)}
+		s.do(setACL(db, closed))
+		colleague.do(set(db, "secret"))
+		s.do(set(db, "last"))
+		s.apply(s.selected(q, Kinds{Values: true, ACLs: true}), Options{}, left(Exposed, db), warnReopened)
+		s.expect(db, "last", 2)
+	})
+}
