@@ -82,6 +82,6 @@ func TestToolsSeeKeeperWrites(t *testing.T) {
 	from := s.ConfigFile()
 	wantPast(t, from, "history /app/t/part", 0, "* op=create path=/app/t/part *", "* op=delete path=/app/t/part *")
 	wantPast(t, from, "history /app/lock", 0, "* op=create path=/app/lock *", "* op=delete path=/app/lock *")
-	wantPast(t, from, "undo /app --since 10m --server "+s.Addr(), 0, "3 created, *")
+	wantPast(t, from, "undo /app --since 10m --server "+s.Addr(), 0, "3 created, *", takeBack)
 	wantUsage("count=4,bytes=9")
 }

@@ -64,7 +64,7 @@ func TestNamedSourceOfAnotherServerGetsAWarning(t *testing.T) {
 	const warning = "paddock: warning: * has the files of another ensemble, not the one at *"
 	server := " --server " + second.Addr()
 	wantPast(t, first.DataDir, "backup "+t.TempDir()+server, 0, warning, "backup=full first=0x0 last=0x6 *")
-	wantPast(t, first.DataDir, "restore --path /config --at 0x2"+server, 0, warning, "1 created, *")
+	wantPast(t, first.DataDir, "restore --path /config --at 0x2"+server, 0, warning, "1 created, *", takeBack)
 }
 
 func TestHistoryOfATargetIsNamed(t *testing.T) {

@@ -93,17 +93,18 @@ func TestUndoWithSASLAndCertificates(t *testing.T) {
 
 			write(zk.DeleteOp("/a/b", -1), zk.DeleteOp("/a", -1))
 			wantPast(t, s.DataDir, undo, 1, "paddock: the ACL of /a *log in*")
-			wantPast(t, s.DataDir, undo+tt.asApp, 0, "2 created, * in 1 transaction")
+			wantPast(t, s.DataDir, undo+tt.asApp, 0, "2 created, * in 1 transaction", takeBack)
 			want(1, 0)
 
 			write(zk.SetOp("/a/b", []byte("two"), -1), zk.CreateOp("/a/new", nil, acl, 0))
 			wantPast(t, s.DataDir, restore+tt.asOperator, 1, "*whom the ACL allows*")
-			wantPast(t, s.DataDir, restore+tt.asApp, 0, "0 created, 1 set, 0 ACLs set, 1 deleted, * in 1 transaction")
+			wantPast(t, s.DataDir, restore+tt.asApp, 0, "0 created, 1 set, 0 ACLs set, 1 deleted, * in 1 transaction",
+				takeBack)
 			want(3, 0)
 
 			// Another user can rebuild the znodes, and keeps no right to them.
 			write(zk.DeleteOp("/a/b", -1), zk.DeleteOp("/a", -1))
-			wantPast(t, s.DataDir, restore+tt.asOperator, 0, "2 created, * in 3 transactions")
+			wantPast(t, s.DataDir, restore+tt.asOperator, 0, "2 created, * in 3 transactions", takeBack)
 			want(1, 1)
 
 			// A counter that takes several transactions needs a guard against the application's own login.
@@ -111,7 +112,7 @@ func TestUndoWithSASLAndCertificates(t *testing.T) {
 				write(zk.CreateOp("/a/c", nil, acl, 0), zk.DeleteOp("/a/c", -1), zk.DeleteOp("/a/b", -1), zk.DeleteOp("/a", -1))
 				wantPast(t, s.DataDir, restore+tt.asApp+" --max-request 1", 1,
 					"paddock: /a needs a temporary ACL *--auth-file*--clients-stopped")
-				wantPast(t, s.DataDir, restore+tt.asApp+" --max-request 1"+guard, 0, "2 created, *")
+				wantPast(t, s.DataDir, restore+tt.asApp+" --max-request 1"+guard, 0, "2 created, *", takeBack)
 				if got, stat, err := c.GetACL(t.Context(), "/a"); !slices.Equal(got, acl) || stat.Aversion != 1 {
 					t.Errorf("/a has the ACL %v of version %d: %v", got, stat.Aversion, err)
 				}

@@ -31,7 +31,10 @@ type mistake struct {
 	output        string // of the last command
 }
 
-const untouched = "/app=good /app/a=good /app/b=good"
+const (
+	untouched = "/app=good /app/a=good /app/b=good"
+	takeBack  = "To take this back: paddock undo *"
+)
 
 func newMistake(t *testing.T) *mistake {
 	t.Parallel()
@@ -339,7 +342,7 @@ func TestTakeBackIncludesCreatedParents(t *testing.T) {
 func TestTakeBackOfARollbackFromABackup(t *testing.T) {
 	m := newMistake(t)
 	backup := filepath.Join(t.TempDir(), "backup")
-	m.run([]string{"backup", "--from", m.server.ConfigFile(), "--to", backup}, 0)
+	m.run([]string{"backup", "--from", m.server.ConfigFile(), backup}, 0)
 	m.do(m.author, change("/app/a", "new"))
 	m.run([]string{"restore", "--path", "/app", "--at", (m.since - 1).String(), "--from", backup, "--force",
 		"--server", m.server.Addr()}, 0)

@@ -121,7 +121,8 @@ func TestUndoOfADeploymentBesideApplications(t *testing.T) {
 
 	undo := fmt.Sprintf("undo /shop --values --acls --creates --user deploy --since %s --server %s", since, e.Addr(3))
 	undo += " --auth digest:deploy:secret"
-	wantPast(t, from, undo, 0, "*opened to everyone*: /shop/d7/k7", "114 created, 229 set, 1 ACLs set, 171 deleted, *")
+	wantPast(t, from, undo, 0, "*opened to everyone*: /shop/d7/k7", "114 created, 229 set, 1 ACLs set, 171 deleted, *",
+		takeBack)
 	stop()
 	apps.Wait()
 	for i := range results {

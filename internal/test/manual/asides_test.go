@@ -48,6 +48,8 @@ func (d *drill) spoilConfig() {
 	d.do(cli + "set /config/db wrong\n" + cli + "create /config/extra new auth::cdrwa\n…")
 }
 
+const takeBack = "To take this back: paddock undo /config …\n"
+
 var checkKeptConfig = cli + "ls /config\n[db, extra]\n" + cli + "get /config/db\nright"
 
 func undoValues(d *drill) {
@@ -64,14 +66,15 @@ func undoDeployment(d *drill) {
 	})
 	d.values["ADDRESS"] = creation.FindStringSubmatch(d.shell.output())[1]
 	d.do("zk1$ paddock undo /config --values --acls --creates --user shop --address ADDRESS --since BEFORE" +
-		onThisHost + "0 created, 1 set, 0 ACLs set, 1 deleted, …\n" + checkConfig)
+		onThisHost + "0 created, 1 set, 0 ACLs set, 1 deleted, …\n" + takeBack + checkConfig)
 }
 
 func undoOneSession(d *drill) {
 	d.values["SESSION"] = d.deleteConfig()
 	d.do("zk1$ paddock history /config --session SESSION --from /etc/zookeeper/zoo.cfg\n" +
 		"… op=delete path=/config/db …\n… op=delete path=/config …")
-	d.do("zk1$ paddock undo /config --since 1h --session SESSION" + onThisHost + "2 created, …\n" + checkConfig)
+	d.do("zk1$ paddock undo /config --since 1h --session SESSION" + onThisHost + "2 created, …\n" + takeBack +
+		checkConfig)
 }
 
 // undoHighCounter checks that the superuser's certificate counts as a login.

@@ -36,6 +36,15 @@ func TestWhoHasClient(t *testing.T) {
 	}
 }
 
+func TestIsUserBesideTheMarkOfASuperuser(t *testing.T) {
+	for _, users := range []string{"x509:CN=admin,O=shop,super", "super,x509:CN=admin,O=shop",
+		"x509:CN=admin,O=shop,super,digest:ann"} {
+		if a := (Author{Client: audit.Client{User: users}}); !a.IsUser("CN=admin,O=shop") || a.IsUser("CN=admin") {
+			t.Errorf("%s is misread", users)
+		}
+	}
+}
+
 func TestWhoRefusesBadValues(t *testing.T) {
 	var w Who
 	for name, err := range map[string]error{

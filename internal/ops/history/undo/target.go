@@ -114,6 +114,9 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 		records: map[string]*record{}, unrequested: unrequested{}, vanished: map[string]bool{},
 		deletedUnread: map[string]proto.Zxid{}, moves: newMoves(), later: newLater()}
 	s.system, s.onACL = kinds.ACLs, noteACL
+	if kinds.Creates {
+		s.onBegin = s.moves.findLocks
+	}
 	if err := s.read(ctx); err != nil {
 		return nil, err
 	}

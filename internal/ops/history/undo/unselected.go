@@ -58,6 +58,15 @@ type moves struct {
 
 func newMoves() moves { return moves{scope: map[int64]string{}, locks: map[string]bool{}} }
 
+func (m moves) findLocks(v tree.View) {
+	clear(m.locks)
+	for _, id := range v.EphemeralOwners() {
+		for _, at := range v.Ephemerals(id) {
+			m.locks[at] = true
+		}
+	}
+}
+
 func (m moves) noteOutside(c past.Change, root string) {
 	switch {
 	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
