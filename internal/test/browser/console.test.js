@@ -3,6 +3,7 @@
 // Drives every page against three paddocks, and against Apache's server. The first console demands a login, and serves below a prefix.
 
 import { after, before, describe, it } from 'node:test';
+import * as authors from './authors.js';
 import { launch, Tab } from './browser.js';
 import * as crowd from './crowd.js';
 import * as edit from './edit.js';
@@ -52,7 +53,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });
 
-    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, health, logins, previews, guide] : []), outage, crowd];
+    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, health, logins, previews, authors, guide] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
       it(name, { timeout: 10 * patience }, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }

@@ -45,7 +45,7 @@ export const tests = {
       await tab.field('All 4 sessions').waitFor();
       const text = await tab.dialog.innerText();
       await tab.press('Back');
-      assert.match(text, /3 deletions by 3 sessions\s+digest:bob at 127/);
+      assert.match(text, /3 deletions by 3 sessions\s+.digest:bob. at 127/);
     });
     await tab.press('Preview');
     await tab.field('All 4 sessions').check();
@@ -53,7 +53,7 @@ export const tests = {
     await tab.dialog.getByText('Choose sessions').click();
     await tab.glance('undo-groups');
     await tab.press('Preview');
-    await tab.shows(tab.dialog, '3 znodes to create', /Until\s+2099-01-01 00:00:00.000\+08:00/, /Made by\s+session 0x/);
+    await tab.shows(tab.dialog, '3 znodes to create', /Until\s+2099-01-01 23:59:59.999\+08:00/, /Made by\s+.digest:bob. at 127.* \(session 0x/);
     await tab.glance('undo-filters');
     await tab.confirm('Restore');
     assert.equal(String(await cli('ls', '/loop')).trim(), '[a, b, c]');

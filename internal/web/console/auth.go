@@ -66,6 +66,7 @@ func (c *Console) admit(call *api.Call) (context.Context, error) {
 		call.Credentials = append(call.Credentials, dial.Credential{Scheme: scheme, Data: data})
 	}
 	call.Caller = audit.Caller{Login: loginOf(who, call.Credentials), Address: call.R.RemoteAddr}
+	call.Name = loginOf(who, nil)
 	call.Who = strings.TrimPrefix(call.Caller.Login+" at "+call.Caller.Address, " at ")
 	return valid, checkCredentials(call.Credentials)
 }

@@ -813,7 +813,7 @@ paths:
         - { name: until, in: query, schema: { $ref: "#/components/schemas/Moment" } }
         - { name: session, in: query, description: Only the changes of this session., schema: { type: string } }
         - { name: op, in: query, description: Only changes of these kinds., schema: { type: array, items: { type: string, enum: [create, setData, setACL, delete] } } }
-        - { name: author, in: query, description: "A part of a login, a user, an address or a session id, in any case.", schema: { type: string } }
+        - { name: author, in: query, description: "A part of a login, a user, an address or a session id, in any case. In double quotes, a whole one.", schema: { type: string } }
         - { name: hide, in: query, description: Subtrees to leave out., schema: { type: array, items: { type: string } } }
         - { name: transactions, in: query, description: The page also ends after so many transactions., schema: { type: integer, minimum: 1, maximum: 1000 } }
         - { name: limit, in: query, description: A transaction is not split., schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
@@ -899,6 +899,7 @@ paths:
       description: |
         If it ends a recursive deletion, the earlier transactions of that deletion are reverted too. If they took over a second,
         they may also be an application's finished work, so the call fails with 409 Ambiguous unless it has `earlier`.
+        It reverts everything except ephemeral znodes, or nothing: 409 Differs if later changes conflict, and otherwise 409 Refused.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -910,6 +911,7 @@ paths:
               properties:
                 path: { type: string, description: Any znode that it has changed. }
                 earlier: { type: boolean, description: "Whether to include the session's preceding deletions in the subtree, back to a pause of a minute." }
+                overwrite: { type: boolean, description: Discard the later changes of its znodes. }
                 zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
@@ -1595,7 +1597,8 @@ components:
               address: { type: string }
               login: { type: string }
               loginAddress: { type: string }
-              group: { type: string, description: "The user and the host, which the sessions of one author share. Absent if they are unknown." }
+              group: { type: string, description: "The user and the host, which the sessions of one author share. Absent if they are unknown, and for an application." }
+              application: { type: boolean, description: "It is still open, or owned an ephemeral znode in the range." }
               deletions: { type: integer }
               valueChanges: { type: integer }
               first: { type: string, format: date-time }
@@ -1619,6 +1622,7 @@ components:
               label: { type: string }
               size: { type: integer, description: Of the new value. }
               cause: { type: string, enum: [multi, sessionEnd, cleanup, reconfig], description: Undo does not bring back what sessionEnd and cleanup have deleted. }
+              ephemeral: { type: boolean, description: Absent also if the znode is older than the logs that were read. }
               endedBy: { type: string, enum: [expiry, client, operator], description: Why the session of a sessionEnd has ended. }
               session: { type: string }
               user: { type: string }

@@ -79,6 +79,9 @@ func (p *Plan) remedy(j *job) string {
 		args := []string{"restore", "--path", j.path, "--at", past.AtZxid(before).Before().String()}
 		return command(append(args, more...), p.opt.Flags)
 	}
+	if p.opt.NoFlags && j.left != Exposed && j.left != Ephemeral {
+		return ""
+	}
 	switch j.left {
 	case ExistsAgain:
 		return "to overwrite it: " + restore(j.deleted.ended, "--keep-new")

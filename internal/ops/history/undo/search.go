@@ -171,7 +171,7 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 		r = &record{path: z.path}
 	}
 	r.clock = c.Zxid
-	s.later.note(c, z, by)
+	s.later.note(c, z, r, by)
 	kinds := s.kinds.at(c.Path)
 	switch c.Op {
 	case change.Create:
@@ -280,6 +280,7 @@ func (s *search) noteUnrequested(op change.Op, z *znode) {
 func (s *search) count(c past.Change, z *znode) *tally {
 	s.first, s.last = cmp.Or(s.first, c.Point), c.Point
 	s.multis.note(&s.multis.selected, c.Zxid)
+	s.active[c.Session] = true
 	return s.changes.touch(c.Session, z, c.Point)
 }
 

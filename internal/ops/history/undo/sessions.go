@@ -28,9 +28,9 @@ type Session struct {
 	Paths                         []string // the topmost ones, nearest to the root first
 	MorePaths                     int      // topmost paths beyond maxPaths
 
-	// OwnedEphemeral means that it owned an ephemeral znode in the range, so it is probably an application.
-	// Only [Target.Sessions] sets it.
-	OwnedEphemeral bool
+	// Only [Target.Sessions] sets these.
+	OwnedEphemeral bool // in the range, so it is probably an application
+	Open           bool // the files do not show its end
 }
 
 // Sessions returns the sessions whose changes t reverts, with the most deletions first.
@@ -49,6 +49,7 @@ func (t *Target) sumUpChanges() {
 	for i, s := range t.sessions {
 		since, owned := t.owners[int64(s.ID)]
 		t.sessions[i].OwnedEphemeral = owned && since <= t.until
+		t.sessions[i].Open = t.active[int64(s.ID)]
 	}
 }
 

@@ -43,6 +43,7 @@ type Target struct {
 	moves  moves
 	later  later
 	owners map[int64]proto.Zxid // see replay
+	active map[int64]bool       // likewise
 
 	from, to     past.Point // see Plan.Moments
 	since, until proto.Zxid // see Range
@@ -125,7 +126,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	t := s.newTarget(s.records, kinds)
 	t.from, t.to, t.since, t.until = s.first, s.last, s.rangeFirst, s.rangeLast
 	t.changes, t.gaps, t.unmatched = s.changes, append(s.gaps, choice.gaps()...), choice.unmatched(q.Path)
-	t.moves, t.later, t.owners = s.moves, s.later, s.owners
+	t.moves, t.later, t.owners, t.active = s.moves, s.later, s.owners, s.active
 	t.notes, t.publicNotes = s.notes(ctx)
 	for key := range s.lost {
 		if kinds.deletions() && s.bereft[key.session] && s.znodes[key.path] == nil {

@@ -11,6 +11,7 @@ import (
 	"paddock/internal/data/change"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/history/past"
+	"paddock/internal/security/acl"
 	"paddock/proto"
 )
 
@@ -88,12 +89,18 @@ func (m moves) noteOutside(c past.Change, root string) {
 // later holds the changes that other clients made to a path after a selected change.
 type later struct {
 	changes tallies
-	found   map[string]*znode // what they found after the last selected change; nil for a missing znode
+	found   map[string]finding
 }
 
-func newLater() later { return later{changes: tallies{}, found: map[string]*znode{}} }
+// A finding is a path as the later changes found it, after the last selected change.
+type finding struct {
+	znode  *znode // nil if it was missing
+	record record
+}
 
-func (l later) note(c past.Change, z *znode, by actor) {
+func newLater() later { return later{changes: tallies{}, found: map[string]finding{}} }
+
+func (l later) note(c past.Change, z *znode, r *record, by actor) {
 	if by == chosen {
 		delete(l.found, z.path)
 	}
@@ -116,15 +123,41 @@ func (l later) note(c past.Change, z *znode, by actor) {
 		if before != nil {
 			before = new(*before)
 		}
-		l.found[z.path] = before
+		l.found[z.path] = finding{before, *r}
 	}
 }
 
 // cancelOut reports whether the later changes have brought a path back to what they found. now is nil if it is missing.
 func (l later) cancelOut(at string, now *znode) bool {
 	found, changed := l.found[at]
-	if !changed || found == nil || now == nil {
-		return changed && found == now
+	return changed && sameState(found.znode, now)
+}
+
+// sameState compares two znodes, either of which may be missing. A server may have hidden the hashes in now's ACL.
+func sameState(then, now *znode) bool {
+	if then == nil || now == nil {
+		return then == now
 	}
-	return sameValue(found, now) && sameACL(found, now)
+	sameList := sameACL(then, now) || slices.Equal(acl.Redact(then.acl), now.acl)
+	return sameList && sameValue(then, now) && then.isEphemeral() == now.isEphemeral()
+}
+
+// withoutLater returns j's record without its later changes, if Options.Later lets the plan ignore those.
+func (p *Plan) withoutLater(j *job) (r record, ok bool) {
+	found, changed := p.target.later.found[j.path]
+	if !changed {
+		found = finding{j.known, *j.record}
+	}
+	r = found.record
+	switch {
+	case p.opt.Later == KeepLater, !r.isSelected(p.target.kinds.at(j.path)):
+		return r, false
+	case sameState(found.znode, j.have):
+	case p.opt.Later != DiscardLater, j.have == nil, j.have.isEphemeral():
+		return r, false
+	}
+	if r.created != nil && j.have != nil {
+		r.created, r.createdChanged = j.have, false
+	}
+	return r, true
 }

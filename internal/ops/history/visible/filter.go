@@ -15,7 +15,7 @@ import (
 // A Filter narrows a list beyond its query. An empty field lets every change pass.
 type Filter struct {
 	Ops    []change.Op
-	Author string   // a part of a login, a user, an address or a session id, in any case
+	Author string   // a part of a login, a user, an address or a session id, in any case; in double quotes, all of one
 	Hidden []string // subtrees to leave out
 
 	// Complete adds to an author what the logs lack. It may be nil.
@@ -33,5 +33,8 @@ func (f *Filter) hasAuthor(e Entry) bool {
 	}
 	a := e.Author
 	names := []string{a.Caller.Login, a.Caller.Address, a.User, a.Address, proto.SessionID(e.Session).String()}
+	if whole, quoted := strings.CutPrefix(f.Author, `"`); quoted {
+		return slices.Contains(names, strings.TrimSuffix(whole, `"`))
+	}
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(f.Author)) })
 }

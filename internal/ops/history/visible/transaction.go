@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path"
+	"slices"
 	"time"
 
 	"paddock/internal/data/change"
@@ -27,10 +29,10 @@ const (
 // recursive deletion from a consumer that finishes its jobs and then removes their queue.
 var ErrAmbiguous = errors.New("the same session deleted other znodes in this subtree earlier")
 
-// Transaction returns the arguments of Undo that revert all of transaction z, which has changed something at or
+// Transaction returns the arguments of UndoAll that revert all of transaction z, which has changed something at or
 // below at. If z ends a series of deletions in its subtree, earlier says whether to include them. If that is nil,
 // a quick series is included, and for a slow one it returns ErrAmbiguous with the arguments for z alone.
-// The session may be unable to read the query's path, so the caller must show it only after Undo has succeeded.
+// The session may be unable to read the query's path, so the caller must show it only after UndoAll has succeeded.
 func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 	earlier *bool) (past.Query, undo.Kinds, error) {
 	var last past.Change
@@ -59,7 +61,7 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 		return q, undo.Kinds{}, undo.ErrNothingChanged
 	}
 	if outside {
-		r.files.Warnf("the transaction also changed znodes outside the chroot, so those changes stay")
+		r.unreachable = "it also changed znodes outside the chroot"
 	}
 	r.noteEphemerals(ctx, ephemerals, z)
 	q.Path = r.rel(root)
@@ -76,6 +78,43 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 	}
 	q.Since = past.AtZxid(start)
 	return q, undo.Kinds{}, nil
+}
+
+// The errors of UndoAll.
+var (
+	ErrConflict   = errors.New("later changes conflict with this undo, so nothing was written")
+	ErrOnlyInPart = errors.New("the transaction cannot be reverted as a whole, so nothing was written")
+)
+
+// conflicts are the reasons that can end if later changes are discarded.
+var conflicts = []undo.Reason{undo.ValueChanged, undo.ACLChanged, undo.ExistsAgain, undo.CreatedAndChanged,
+	undo.ChildStays, undo.Moved}
+
+// UndoAll plans to revert all that Transaction has returned, except ephemeral znodes, or fails.
+// After ErrConflict, overwrite can discard the later changes.
+func (r *Reader) UndoAll(ctx context.Context, q past.Query, kinds undo.Kinds, overwrite bool) (*undo.Plan, error) {
+	opt := undo.Options{Merge: true, Later: undo.JudgeByPresent}
+	if overwrite {
+		opt.Later, kinds.Values, kinds.ACLs = undo.DiscardLater, true, true
+	}
+	plan, err := r.planUndo(ctx, q, kinds, opt)
+	if err != nil {
+		return nil, err
+	}
+	if r.unreachable != "" {
+		return nil, fmt.Errorf("%w: %s", ErrOnlyInPart, r.unreachable)
+	}
+	var conflict error
+	for _, l := range plan.Left() {
+		switch {
+		case l.Reason == undo.Merged, l.Reason == undo.LostEphemeral:
+		case overwrite || !slices.Contains(conflicts, l.Reason):
+			return nil, fmt.Errorf("%w: %s: %s", ErrOnlyInPart, l.Path, l.Why())
+		case conflict == nil:
+			conflict = fmt.Errorf("%w: %s: %s", ErrConflict, l.Path, l.Why())
+		}
+	}
+	return plan, conflict
 }
 
 // noteEphemerals warns of the ephemeral znodes that transaction z has created, because Undo deletes none.

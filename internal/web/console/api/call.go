@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"mime"
+	"net"
 	"net/http"
 	"slices"
 	"strconv"
@@ -30,6 +31,7 @@ type Call struct {
 	Credentials []dial.Credential // the caller's own, for that ensemble
 	Caller      audit.Caller      // the caller's login and address
 	Who         string            // the same as one text
+	Name        string            // the user of rest.properties, or the name given with the token; may be ""
 	Prefix      string            // what the URL has before the route's pattern, or ""
 	ReadOnly    bool              // --read-only
 	HasFiles    bool              // the ensemble has files, and the caller may use them
@@ -41,7 +43,7 @@ type Call struct {
 	Route   string // its pattern
 	Subject string // the znodes that the caller has named
 
-	session *Session
+	session, ofAuthor *Session
 }
 
 // Context ends when the caller leaves, and at the route's limit. Unless the route writes, it also ends
@@ -53,7 +55,7 @@ func (c *Call) Context() context.Context { return c.R.Context() }
 // handler must not close it. Its Done tells when state that is kept for it can go.
 func (c *Call) Session() (*zk.Client, error) {
 	if c.session == nil {
-		s, err := c.Pool.share(c.Ensemble, c.Credentials)
+		s, err := c.Pool.share(c.Ensemble, c.Credentials, "")
 		if err != nil {
 			return nil, err
 		}
@@ -62,10 +64,43 @@ func (c *Call) Session() (*zk.Client, error) {
 	return c.session.Client(c.Context())
 }
 
-// End releases the session. The console calls it.
+// AuthorSession is like Session, for writes that undo must be able to tell from those of other people, since a
+// transaction records only its session. A caller is known by a name, or else by credentials, or else by a host.
+// The two sessions may have different servers, so each catches up with the other: this one now, and the one that
+// reads before the response.
+func (c *Call) AuthorSession() (*zk.Client, error) {
+	reader, err := c.Session()
+	if err != nil || c.Name == "" && len(c.Credentials) > 0 {
+		return reader, err
+	}
+	host, _, _ := net.SplitHostPort(c.Caller.Address)
+	c.ofAuthor, err = c.Pool.share(c.Ensemble, c.Credentials, c.Name+" at "+host)
+	if err != nil {
+		return nil, err
+	}
+	writer, err := c.ofAuthor.Client(c.Context())
+	if err != nil {
+		return nil, err
+	}
+	return writer, writer.Sync(c.Context(), "/")
+}
+
+// showWrites lets the caller's next read see what AuthorSession has written.
+func (c *Call) showWrites() {
+	if c.ofAuthor == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(c.Context(), connectTime)
+	defer cancel()
+	_ = c.session.client.Sync(ctx, "/") // the response must report the write, whatever happens to this session
+}
+
+// End releases the sessions. The console calls it.
 func (c *Call) End() {
-	if c.session != nil {
-		c.session.Release()
+	for _, s := range []*Session{c.session, c.ofAuthor} {
+		if s != nil {
+			s.Release()
+		}
 	}
 }
 
@@ -210,6 +245,7 @@ func (c *Call) JSON(v any) error { return c.Reply(http.StatusOK, v) }
 
 // Reply answers with a status and v as JSON, or without a body if v is nil.
 func (c *Call) Reply(status int, v any) error {
+	c.showWrites()
 	if v == nil {
 		c.W.WriteHeader(status)
 		return nil

@@ -21,7 +21,7 @@ const (
 	// DefaultMaxSessions stays below a server's default for maxClientCnxns, which is 60.
 	DefaultMaxSessions = 50
 
-	idleTime    = 2 * time.Minute // after which an unused session with a caller's credentials closes
+	idleTime    = 2 * time.Minute // after which a caller's unused session closes
 	connectTime = 5 * time.Second // that a call waits for a connection; an election takes less
 	endTime     = time.Hour       // that the console tries to end an abandoned session
 )
@@ -42,6 +42,7 @@ type Session struct {
 	pool        *Pool
 	ensemble    *Ensemble
 	credentials []dial.Credential
+	author      string // see Call.AuthorSession
 	shared      bool
 	cancel      context.CancelFunc
 
@@ -95,16 +96,16 @@ func (p *Pool) Forget(e *Ensemble, credentials []dial.Credential) {
 	}
 }
 
-func (p *Pool) share(e *Ensemble, credentials []dial.Credential) (*Session, error) {
+func (p *Pool) share(e *Ensemble, credentials []dial.Credential, author string) (*Session, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.sessions[e] {
-		if s.shared && s.Has(e, credentials) && !s.Ended() {
+		if s.shared && s.Has(e, credentials) && s.author == author && !s.Ended() {
 			s.users++
 			return s, nil
 		}
 	}
-	return p.add(&Session{ensemble: e, credentials: credentials, shared: true})
+	return p.add(&Session{ensemble: e, credentials: credentials, author: author, shared: true})
 }
 
 // add starts s. The common session always has a place, so that no caller can lock the others out.
@@ -164,7 +165,7 @@ func (s *Session) endOnServers() {
 
 // common reports whether s serves those who have no credentials. It never closes for being idle,
 // because it owns the gateway's ephemeral znodes.
-func (s *Session) common() bool { return s.shared && len(s.credentials) == 0 }
+func (s *Session) common() bool { return s.shared && len(s.credentials) == 0 && s.author == "" }
 
 // Has reports whether s was opened with these arguments.
 func (s *Session) Has(e *Ensemble, credentials []dial.Credential) bool {

@@ -61,7 +61,11 @@ type request struct {
 
 func withSession(serve func(request) error) func(*api.Call) error {
 	return func(call *api.Call) error {
-		c, err := call.Session()
+		session := call.AuthorSession
+		if call.R.Method == http.MethodGet || call.R.Method == http.MethodHead {
+			session = call.Session
+		}
+		c, err := session()
 		if err != nil {
 			return err
 		}
@@ -98,6 +102,10 @@ func explain(err error) error {
 		return as(http.StatusNotFound, "NotCovered", "")
 	case errors.Is(err, undo.ErrNothingDeleted):
 		return as(http.StatusNotFound, "NothingDeleted", "")
+	case errors.Is(err, visible.ErrConflict):
+		return as(http.StatusConflict, "Differs", "To discard those later changes, set overwrite.")
+	case errors.Is(err, visible.ErrOnlyInPart):
+		return as(http.StatusConflict, "Refused", "Undo the later changes first, or revert a part with Undo deletions.")
 	case errors.Is(err, undo.ErrChangedAgain):
 		return as(http.StatusConflict, "Differs",
 			"To overwrite the later change, view the znode as it was before and choose Restore this value.")

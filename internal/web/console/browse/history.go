@@ -64,11 +64,12 @@ type historyPage struct {
 
 type historyEntry struct {
 	point
-	Op    string `json:"op"`
-	Path  string `json:"path"`
-	Label string `json:"label"`
-	Size  int    `json:"size"`
-	Cause string `json:"cause,omitempty"`
+	Op        string `json:"op"`
+	Path      string `json:"path"`
+	Label     string `json:"label"`
+	Size      int    `json:"size"`
+	Cause     string `json:"cause,omitempty"`
+	Ephemeral bool   `json:"ephemeral,omitempty"`
 	// EndedBy is set if the cause is the end of a session.
 	EndedBy string `json:"endedBy,omitempty"`
 	author
@@ -144,8 +145,8 @@ func listHistory(r request, root string) error {
 	for _, e := range found.Entries {
 		entry := historyEntry{
 			point: pointOf(e.Point), Op: string(e.Op), Path: e.Path, Label: value.Label(path.Base(e.Path)), Size: e.Size, Cause: e.Cause(),
-			EndedBy: e.EndedBy(),
-			author:  authorOf(e.Session, e.Author),
+			Ephemeral: e.Ephemeral, EndedBy: e.EndedBy(),
+			author: authorOf(e.Session, e.Author),
 		}
 		page.Changes = append(page.Changes, entry)
 	}

@@ -34,9 +34,10 @@ type undoing struct {
 
 type transactionUndoing struct {
 	consent
-	Path    string `json:"path"`
-	Zxid    string `json:"zxid"`
-	Earlier *bool  `json:"earlier"`
+	Path      string `json:"path"`
+	Zxid      string `json:"zxid"`
+	Earlier   *bool  `json:"earlier"`
+	Overwrite bool   `json:"overwrite"`
 }
 
 func (s selection) parseUndo(r request) (past.Query, error) {
@@ -96,7 +97,7 @@ func undoTransaction(r request, b *transactionUndoing) error {
 	q, kinds, err := history.Transaction(r.Context(), b.Path, z, b.Earlier)
 	ambiguous := errors.Is(err, visible.ErrAmbiguous)
 	if err == nil || ambiguous { // only a plan shows that the caller may see the transaction
-		plan, err = history.Undo(r.Context(), q, kinds, true)
+		plan, err = history.UndoAll(r.Context(), q, kinds, b.Overwrite)
 	}
 	if errors.Is(err, undo.ErrNothingDeleted) { // its text would reveal the path of a hidden transaction
 		return api.Errorf(http.StatusNotFound, "NothingDeleted", "transaction %s has no change that you may read "+

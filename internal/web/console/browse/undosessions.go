@@ -17,6 +17,7 @@ const maxSessions = 10_000
 type undoSession struct {
 	author
 	Group        string   `json:"group,omitempty"`
+	Application  bool     `json:"application,omitempty"`
 	Deletions    int      `json:"deletions"`
 	ValueChanges int      `json:"valueChanges"`
 	First        string   `json:"first"`
@@ -47,17 +48,25 @@ func listUndoSessions(r request, root string) error {
 	for _, s := range sessions[:min(len(sessions), limit)] {
 		last := past.Change{Point: s.Last, Session: int64(s.ID)}
 		by := complete(last, authors(last.Session, last.Zxid))
-		list = append(list, undoSession{
-			author: authorOf(last.Session, by), Group: groupOf(by), Deletions: s.Deleted, ValueChanges: s.Set,
+		entry := undoSession{
+			author: authorOf(last.Session, by), Deletions: s.Deleted, ValueChanges: s.Set,
 			First: pointOf(s.First).Time, Last: pointOf(s.Last).Time, Paths: s.Paths, MorePaths: s.MorePaths,
-		})
+		}
+		// The commands of a shell loop have ended. An application must not hide among them.
+		entry.Application = by.Caller.Address == "" && (s.OwnedEphemeral || s.Open)
+		if !entry.Application {
+			entry.Group = groupOf(by)
+		}
+		list = append(list, entry)
 	}
 	return r.JSON(map[string]any{"sessions": list, "total": len(sessions)})
 }
 
-// groupOf names the sessions of one user at one address, which paddock undo also offers together. It is "" for an
-// unknown author.
+// groupOf names the sessions of one user at one address, or of one caller of a console. It is "" for an unknown author.
 func groupOf(a past.Author) string {
+	if a.Caller.Address != "" {
+		a.User, a.Address = a.Caller.Login, a.Caller.Address
+	}
 	if a.Hosts() == "" {
 		return a.User
 	}

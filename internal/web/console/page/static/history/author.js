@@ -15,6 +15,16 @@ export function authorOf({ login, loginAddress, user, address, session }) {
   return [isolated, h('span', { class: name && 'muted' }, name && place && ' at ', place), loginAddress && h('span', { class: 'hint' }, way)];
 }
 
+/**
+ * Returns the same as text, without the port, so that the sessions of one author have one name.
+ * @param {Partial<Change>} change
+ */
+export function nameOf({ login, loginAddress, user, address }) {
+  const [name, place] = loginAddress ? [login && shownLogin(login), loginAddress] : [user, address];
+  const isolated = name && `\u2068${name}\u2069`; // like <bdi>
+  return [isolated, place?.replace(/:\d+$/, '')].filter(Boolean).join(' at ');
+}
+
 /** @param {string} login */
 export function shownLogin(login) {
   return login.replace(/^token:/, '');

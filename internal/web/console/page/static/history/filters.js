@@ -5,7 +5,7 @@
 import { addressOf, go } from '../frame/address.js';
 import { fill, h } from '../lib/dom.js';
 import { field, iconButton, select, textInput } from '../ui/controls.js';
-import { momentHint } from './moment.js';
+import { endOfRange, momentHint } from './moment.js';
 
 /** @import { Address } from '../frame/address.js' */
 /** @import { Change } from './change.js' */
@@ -37,7 +37,7 @@ export function filterForm() {
   const path = textInput({ required: true, ...aPath });
   const hide = textInput({ placeholder: 'nothing', ...aPath });
   const kind = select(kinds, '');
-  const author = textInput({ placeholder: 'anybody', title: 'Part of a login, username, address or session ID.' });
+  const author = textInput({ placeholder: 'anybody', title: 'Part of a login, username, address or session ID, or all of one in double quotes.' });
   const since = textInput({ placeholder: 'the beginning', title: momentHint });
   const until = textInput({ placeholder: 'now', title: momentHint });
   const chips = h('ul', { class: 'chips', 'aria-label': 'More filters' });
@@ -53,7 +53,7 @@ export function filterForm() {
       op: /** @type {Filter['op']} */ ([kind.value]),
       author: author.value.trim(),
       since: since.value.trim(),
-      until: until.value.trim(),
+      until: endOfRange(until.value),
     }));
   }
 

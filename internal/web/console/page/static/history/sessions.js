@@ -5,13 +5,15 @@
 import { Failure } from '../api/failure.js';
 import { h } from '../lib/dom.js';
 import { count, dateTime, plural } from '../lib/format.js';
-import { checkbox } from '../ui/controls.js';
+import { badge, checkbox } from '../ui/controls.js';
 import { notice } from '../ui/states.js';
-import { authorOf } from './author.js';
+import { authorOf, nameOf } from './author.js';
 
 /** @import { Schemas } from '../api/client.js' */
 /** @import { Step } from '../ui/dialog.js' */
 /** @typedef {Schemas['UndoSessions']['sessions'][number]} Session */
+
+export const repeatedWork = 'Reverting an application’s own changes can make it repeat finished commands and lose data.';
 
 /**
  * @param {Schemas['UndoSessions']} found
@@ -19,7 +21,7 @@ import { authorOf } from './author.js';
  * @returns {Step}
  */
 export function sessionsStep({ sessions, total }, preview) {
-  const groups = [...Map.groupBy(sessions, ({ group, session }) => group ?? session)].map(([name, members]) => groupRow(name, members));
+  const groups = Map.groupBy(sessions, ({ group, session }) => group ?? session).values().map(groupRow).toArray();
   const inputs = groups.flatMap((group) => group.inputs);
   const all = checkbox(`All ${count(total)} sessions`);
   const list = h('ul', { class: 'lines boxed', 'aria-label': 'Sessions' },
@@ -42,7 +44,7 @@ export function sessionsStep({ sessions, total }, preview) {
 
   return {
     content: [
-      notice('warning', 'Select the authors of the mistake, or select all and clear the others. Reverting an application’s own changes can make it repeat finished commands and lose data.'),
+      notice('warning', `Select the authors of the mistake, or select all and clear the others. ${repeatedWork}`),
       element,
     ],
     action: { label: 'Preview', run },
@@ -65,11 +67,10 @@ function standFor(box, members, around) {
 
 /**
  * Returns the row of one user at one address. A shell loop has a session for each command.
- * @param {string} name
  * @param {Session[]} members
  * @returns {{input?: HTMLInputElement, inputs: HTMLInputElement[], element: HTMLElement}}
  */
-function groupRow(name, members) {
+function groupRow(members) {
   const rows = members.map(sessionRow);
   const inputs = rows.map(({ input }) => input);
   if (rows.length === 1 && rows[0]) return { inputs, element: rows[0].element };
@@ -78,7 +79,7 @@ function groupRow(name, members) {
   const morePaths = members.reduce((sum, member) => sum + member.morePaths, Math.max(0, paths.length - 3));
   const { input, element } = checkbox(`${countsOf(members)} by ${count(members.length)} sessions`);
   const details = h('div', { class: 'check-details' },
-    h('div', {}, h('bdi', {}, name)),
+    h('div', {}, nameOf(members[0] ?? {})),
     extentOf({ first: times[0] ?? '', last: times.at(-1) ?? '', paths: paths.slice(0, 3), morePaths }),
     h('details', {}, h('summary', {}, 'Choose sessions'), h('ul', {}, rows.map((row) => row.element))));
   return { input, inputs, element: h('li', {}, h('div', { class: 'grow' }, element, details)) };
@@ -88,7 +89,7 @@ function groupRow(name, members) {
 function sessionRow(row) {
   const { session, ...author } = row;
   const { input, element } = checkbox(`${countsOf([row])} by session ${session}`, { value: session });
-  const details = h('div', { class: 'check-details' }, h('div', {}, authorOf(author)), extentOf(row));
+  const details = h('div', { class: 'check-details' }, h('div', {}, authorOf(author), row.application && [' ', badge('probably an application', 'warning')]), extentOf(row));
   return { input, element: h('li', {}, h('div', { class: 'grow' }, element, details)) };
 }
 

@@ -120,7 +120,7 @@ function origin({ filter }, { zxid, session, login, loginAddress, user }) {
   const author = loginAddress ? login : user;
   return h('p', { class: 'origin hint' },
     h('span', {}, 'Transaction ', h('span', { class: 'mono' }, zxid)),
-    author && h('a', { href: addressWith(filter, { author }) }, `Only ${shownLogin(author)}`),
+    author && h('a', { href: addressWith(filter, { author: `"${author}"` }) }, `Only ${shownLogin(author)}`),
     session && h('a', { href: addressWith(filter, { session }) }, `Only session ${session}`));
 }
 
@@ -133,5 +133,6 @@ function undoButton({ reload }, transaction, changes) {
   const options = /** @type {const} */ ({ icon: 'undo', kind: 'quiet' });
   if (transaction.op === 'setACL') return button('Undo', () => undoACL(transaction, reload), options);
   if (transaction.cause && transaction.cause !== 'multi') return null; // no client has made it
+  if (changes.every(({ ephemeral, op }) => ephemeral && op !== 'setData')) return null; // only its owner can create or release it
   return button('Undo', () => undoTransaction({ ...transaction, path: commonPath(changes) }, changes, reload), options);
 }

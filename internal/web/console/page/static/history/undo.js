@@ -12,10 +12,13 @@ import { openDialog } from '../ui/dialog.js';
 import { shortPath } from '../ui/path.js';
 import { planStep } from '../ui/plan.js';
 import { notice } from '../ui/states.js';
-import { momentHint, resolveMoment } from './moment.js';
-import { sessionsStep } from './sessions.js';
+import { nameOf } from './author.js';
+import { endOfRange, momentHint, resolveMoment } from './moment.js';
+import { repeatedWork, sessionsStep } from './sessions.js';
 
+/** @import { Step } from '../ui/dialog.js' */
 /** @import { Change } from './change.js' */
+/** @import { Session } from './sessions.js' */
 /** @import { Filter } from './filters.js' */
 
 /** The most sessions that the API lists. */
@@ -35,22 +38,23 @@ export function undoDeletions({ path, session, ...filter }) {
    * @param {AbortSignal} open
    */
   async function run(open) {
-    const [from, to] = await Promise.all([resolveMoment(since.value, open), resolveMoment(until.value, open)]);
+    const [from, to] = await Promise.all([resolveMoment(since.value, open), resolveMoment(endOfRange(until.value), open)]);
     const selection = { path, since: from.moment, until: to.moment, values: withValues.input.checked };
+    const found = await call('get', '/api/v1/history/undo-sessions', { query: { ...selection, byDepth: true, limit: mostSessions }, signal: open });
 
     /** @type {Parameters<typeof sessionsStep>[1]} */
     const preview = (sessions, signal) => planStep({
       label: selection.values ? 'Revert' : 'Restore',
       scope: [
         ['Subtree', path], ['Since', from.text], ['Until', to.text],
-        ['Changes', selection.values ? 'deletions and values' : 'deletions'], ['Made by', namesOf(sessions)],
+        ['Changes', selection.values ? 'deletions and values' : 'deletions'], ['Made by', namesOf(sessions, found.sessions)],
       ],
+      warning: (Boolean(session) || found.total === 1) && repeatedWork, // the choice of sessions has it otherwise
       send: (mode, sending) => call('post', '/api/v1/history/undo', { body: { ...selection, sessions, merge: true, ...mode }, signal: sending }),
       done: () => go(addressOf('tree', path)),
     }, signal);
 
     if (session) return preview([session], open);
-    const found = await call('get', '/api/v1/history/undo-sessions', { query: { ...selection, byDepth: true, limit: mostSessions }, signal: open });
     if (found.total > 1) return sessionsStep(found, preview);
     return preview(found.sessions.map((only) => only.session), open); // another session may delete more meanwhile
   }
@@ -68,51 +72,71 @@ export function undoDeletions({ path, session, ...filter }) {
   });
 }
 
-/** @param {string[] | undefined} sessions */
-function namesOf(sessions) {
+/**
+ * @param {string[] | undefined} sessions
+ * @param {Session[]} known
+ */
+function namesOf(sessions, known) {
   if (!sessions) return 'all sessions';
-  return sessions.length > 3 ? plural(sessions.length, 'selected session') : `session ${sessions.join(', ')}`;
+  const chosen = new Set(sessions);
+  const names = [...new Set(known.filter(({ session }) => chosen.has(session)).map(nameOf))].filter(Boolean);
+  const ids = sessions.length > 3 ? plural(sessions.length, 'selected session') : `session ${sessions.join(', ')}`;
+  const more = names.length > 3 ? ` and ${plural(names.length - 3, 'other author')}` : '';
+  return names.length > 0 ? `${names.slice(0, 3).join(', ')}${more} (${ids})` : ids;
 }
 
 /**
- * Takes back all of one transaction, also what the list does not show of it, and keeps later changes.
+ * Takes back all of one transaction, also what the list does not show of it, or nothing.
  * @param {Change} transaction Its path is that of the subtree with the listed changes.
  * @param {Change[]} changes The listed ones.
  * @param {() => unknown} reload
  */
-export function undoTransaction({ path, zxid, time, cause }, changes, reload) {
+export function undoTransaction(transaction, changes, reload) {
+  const { path, zxid, time, session } = transaction;
   const deletesSubtree = changes.every(({ op }) => op === 'delete') && changes.some((change) => change.path === path);
   const done = deletesSubtree ? () => go(addressOf('tree', path)) : reload;
 
-  /** @type {Parameters<typeof earlierStep>[0]} */
-  const preview = (earlier, open) => planStep({
-    label: deletesSubtree ? 'Restore' : 'Revert',
-    scope: [['Transaction', zxid], ['Time', dateTime(time)], ['Earlier deletions', earlier !== undefined && (earlier ? 'included' : 'not restored')]],
-    send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, earlier, ...mode }, signal }),
-    done,
-  }, open);
-
-  openDialog(`Undo the ${deletesSubtree ? 'deletion of' : 'change to'} ${shortPath(path)}`, async (open) => {
+  /**
+   * @param {{earlier?: boolean, overwrite?: boolean}} choices
+   * @param {AbortSignal} open
+   * @returns {Promise<Step>}
+   */
+  async function preview(choices, open) {
     try {
-      return await preview(undefined, open);
-    } catch (error) {
-      if (hasCode(error, 'Ambiguous')) return earlierStep(preview);
-      if (changes.length > 1 || !hasCode(error, 'Differs')) throw error;
-      return {
-        content: [
-          notice('warning', 'A later change modified the same part of the value, so this change cannot be reverted on its own. Nothing was written.'),
-          h('p', {}, 'You can edit the value, or roll back to the value before this change, which also discards all later changes.',
-            cause === 'multi' && ' A rollback covers only this znode, whatever else the transaction changed.'),
+      return await planStep({
+        label: deletesSubtree || choices.overwrite ? 'Restore' : 'Revert',
+        scope: [
+          ['Transaction', zxid], ['Time', dateTime(time)], ['Made by', nameOf(transaction) || `session ${session}`],
+          ['Earlier deletions', choices.earlier !== undefined && (choices.earlier ? 'included' : 'not restored')],
+          ['Later changes', choices.overwrite && 'discarded'],
         ],
-        action: { label: 'Preview rollback', run: (signal) => restoreStep(path, `${zxid}^`, `just before ${dateTime(time)}`, done, signal) },
-      };
+        send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, ...choices, ...mode }, signal }),
+        done,
+      }, open);
+    } catch (error) {
+      if (hasCode(error, 'Ambiguous')) return earlierStep((earlier, signal) => preview({ ...choices, earlier }, signal));
+      if (hasCode(error, 'Differs')) return conflictStep((signal) => preview({ ...choices, overwrite: true }, signal));
+      throw error;
     }
-  }, { large: true });
+  }
+
+  openDialog(`Undo the ${deletesSubtree ? 'deletion of' : 'change to'} ${shortPath(path)}`, (open) => preview({}, open), { large: true });
+}
+
+/** @param {(open: AbortSignal) => Promise<Step>} previewRollback */
+function conflictStep(previewRollback) {
+  return {
+    content: [
+      notice('warning', 'A later change conflicts with this transaction, so it cannot be reverted on its own. Nothing was written.'),
+      h('p', {}, 'You can edit the znodes, or roll back all that the transaction changed, which also discards their later changes.'),
+    ],
+    action: { label: 'Preview rollback', run: previewRollback },
+  };
 }
 
 /**
  * Asks whether earlier deletions belong to the one that is undone. Nothing is preselected: only the user knows.
- * @param {(earlier: boolean | undefined, open: AbortSignal) => ReturnType<typeof planStep>} preview
+ * @param {(earlier: boolean, open: AbortSignal) => Promise<Step>} preview
  */
 function earlierStep(preview) {
   const radio = () => h('input', { type: 'radio', name: 'earlier', required: true });
@@ -147,21 +171,18 @@ export function undoACL({ path, zxid }, done) {
  * @param {() => unknown} done
  */
 export function restoreValue(path, { zxid, time }, done) {
-  openDialog(`Restore the value of ${shortPath(path)}`, (open) => restoreStep(path, zxid, dateTime(time), done, open), { large: true });
-}
-
-/**
- * @param {string} path
- * @param {string} at
- * @param {string} when The same for people.
- * @param {() => unknown} done
- * @param {AbortSignal} open
- */
-function restoreStep(path, at, when, done, open) {
-  return planStep({
-    label: 'Restore',
-    scope: [['Value as of', when]],
-    send: (mode, signal) => call('post', '/api/v1/history/restore', { body: { path, at, ...mode }, signal }),
-    done,
-  }, open);
+  openDialog(`Restore the value of ${shortPath(path)}`, async (open) => {
+    try {
+      return await planStep({
+        label: 'Restore',
+        scope: [['Value as of', dateTime(time)]],
+        send: (mode, signal) => call('post', '/api/v1/history/restore', { body: { path, at: zxid, ...mode }, signal }),
+        done,
+      }, open);
+    } catch (error) {
+      if (!hasCode(error, 'NoNode')) throw error;
+      const deletion = h('a', { class: 'button', href: addressOf('history', path, { op: 'delete', since: zxid }) }, 'Show its deletion');
+      return { content: notice('warning', 'This znode does not exist now. Undo its deletion first.', deletion) };
+    }
+  }, { large: true });
 }

@@ -24,6 +24,7 @@ const actions = /** @type {const} */ ({
  * @param {string} job.label Of the button that starts it.
  * @param {(mode: {dryRun?: boolean, fingerprint?: string}, signal?: AbortSignal) => Promise<Schemas['Plan']>} job.send
  * @param {[string, string | false | undefined][]} [job.scope] What has selected the changes, as terms and their descriptions.
+ * @param {string | false} [job.warning]
  * @param {() => unknown} [job.done]
  * @param {AbortSignal} signal
  * @param {string} [news] Why there is a second preview.
@@ -49,6 +50,7 @@ export async function planStep(job, signal, news) {
       news && notice('warning', news),
       job.scope && h('div', { class: 'boxed' }, facts(job.scope)),
       h('p', {}, h('strong', {}, sentence(summary))),
+      job.warning && notice('warning', job.warning),
       [...warnings, ...notes].map((warning) => notice('warning', sentence(warning))),
       total > 0 && changeList(changes, total),
       changes.flatMap((change) => change.diff && [total > 1 && h('h3', { class: 'path' }, change.path), diff(change.diff, `Change to ${change.path}`)]),
