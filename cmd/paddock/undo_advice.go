@@ -17,9 +17,9 @@ import (
 	"paddock/internal/ops/target"
 )
 
-// notCarried are the flags that say what one run selects, asks and prints.
+// notCarried are the flags that say what one run selects, asks and prints. A dry run advises dry runs.
 var notCarried = []string{"since", "until", "session", "user", "address", "values", "acls", "creates",
-	"dry-run", "interactive", "force", "json"}
+	"interactive", "force", "json"}
 
 // A carriedFlag is one that the advised commands repeat, such as --server.
 type carriedFlag struct {
@@ -76,7 +76,7 @@ func (w *writeFlags) printNextSteps(plan *undo.Plan, takeBack string) {
 	case takeBack != "":
 		fmt.Fprintln(os.Stderr, "To take this back:", takeBack)
 	}
-	if plan.NeedsAgain() && !w.dryRun && !w.rollback {
-		fmt.Fprintln(os.Stderr, "To undo again:", w.options.Again)
+	if again := plan.Again(); again != "" && !w.dryRun {
+		fmt.Fprintln(os.Stderr, "To undo again:", again)
 	}
 }

@@ -190,7 +190,7 @@ func TestAdviceWhenTheZnodeWasReplaced(t *testing.T) {
 	m := newMistake(t)
 	m.do(m.author, drop("/app/a"), put("/app/a", "BAD"), drop("/app/b"))
 	m.undo("/app", 3)
-	m.follow("To undo again", strings.Fields(m.printed(`left /app/a: .*undo again with (.*)\)`))...)
+	m.follow("To undo again")
 	m.expect(untouched)
 }
 
@@ -261,11 +261,42 @@ func TestAdviceWhenAMoveTookSeveralTransactions(t *testing.T) {
 	m.expect(untouched)
 }
 
-func TestReleasedLockIsNoMove(t *testing.T) {
+func TestMoveThatTheRangeCutsOff(t *testing.T) {
 	m := newMistake(t)
-	m.do(m.author, lock("/lock"), put("/app/c", "BAD"), drop("/lock"))
-	m.undo("/app --creates --session AUTHOR", 0)
+	m.do(m.author, put("/new", "good"), drop("/app/a"))
+	m.undo("/new --creates --until "+m.since.String(), 3)
+	m.follow("to revert the move")
 	m.expect(untouched)
+}
+
+func TestOwnLockOrMarkerIsNoMove(t *testing.T) {
+	m := newMistake(t)
+	m.do(m.author, lock("/lock"), put("/marker", ""), put("/app/c", "BAD"), drop("/marker"), drop("/lock"))
+	until := m.author.LastZxid().String()
+	m.do(m.author, change("/app/a", "unrelated"), put("/other", ""))
+	m.do(m.other, put("/job", ""))
+	m.do(m.author, drop("/job"), drop("/other"))
+	m.undo("/app --creates --session AUTHOR --until "+until, 0)
+	m.expect("/app=good /app/a=unrelated /app/b=good")
+}
+
+func TestNoPointIsAdvisedIfOthersWroteBetweenTheDeletions(t *testing.T) {
+	m := newMistake(t)
+	m.do(m.author, drop("/app/a"))
+	m.do(m.other, change("/app/b", "newer"))
+	m.do(m.author, drop("/app/b"), drop("/app"))
+	m.do(m.other, zk.CreateContainerOp("/app", nil, zk.OpenACL))
+	m.undo("/app --session AUTHOR", 3)
+	m.printed("a point from paddock history")
+}
+
+func TestAdviceForSeveralPeopleAsksFirst(t *testing.T) {
+	m := newMistake(t)
+	m.do(m.author, drop("/app/a"))
+	m.do(m.other, drop("/app/b"))
+	m.do(m.login("app"), lock("/lock"), drop("/app"))
+	m.undo("/app -n", 0)
+	m.printed("only the other sessions: .* -i --dry-run")
 }
 
 func TestAdviceNamesEveryOtherKind(t *testing.T) {
@@ -309,7 +340,7 @@ func TestAdviceAfterAnUndoWasTakenBack(t *testing.T) {
 	m.undo("/app --values --acls --creates --session AUTHOR", 3)
 	m.printed("left /app: its ACL was changed again\nleft /app/a: its value was changed again\n" +
 		"left /app/b: a client deleted it later\nleft /app/c: it may have been changed")
-	m.follow("To revert their sessions too")
+	m.follow("their sessions too")
 	m.expect(untouched + " /app/flag=on")
 }
 

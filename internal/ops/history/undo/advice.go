@@ -4,7 +4,6 @@ package undo
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -17,7 +16,7 @@ import (
 )
 
 // This file has the commands that a plan advises. They name sessions and zxids, because a user or an age can select
-// other changes by the time that they run. One that selects more than the user did has -i, so it asks first.
+// other changes by the time that they run. One that may change more than the user chose has -i, so it asks first.
 
 // A selection is what a command reverts.
 type selection struct {
@@ -68,15 +67,15 @@ func (t *Target) selection(sessions []Session) selection {
 	return s
 }
 
-// Only returns the command that reverts only the given sessions of the plan.
-func (p *Plan) Only(sessions []Session) string {
-	return command(p.target.selection(sessions).args(), p.opt.Flags)
+// Only returns the command that reverts only the given sessions of the plan, with any more flags.
+func (p *Plan) Only(sessions []Session, flags ...string) string {
+	return command(append(p.target.selection(sessions).args(), flags...), p.opt.Flags)
 }
 
 // remedy says how to revert a path that the plan leaves, or is "" if it takes a decision by the user.
 func (p *Plan) remedy(j *job) string {
 	restore := func(before proto.Zxid, more ...string) string {
-		args := []string{"restore", "--path", j.path, "--at", past.AtZxid(before).Before().String()}
+		args := []string{"restore", "--path", j.path, "--at", past.AtZxid(before).Before().String(), "-i"}
 		return command(append(args, more...), p.opt.Flags)
 	}
 	if p.opt.NoFlags && j.left != Exposed && j.left != Ephemeral {
@@ -84,21 +83,26 @@ func (p *Plan) remedy(j *job) string {
 	}
 	switch j.left {
 	case ExistsAgain:
-		return "to overwrite it: " + restore(j.deleted.ended, "--keep-new")
+		return "to overwrite it and the descendants that it last had: " + restore(j.deleted.ended, "--keep-new")
 	case Replaced:
 		return "undo again with --values --acls"
 	case Exposed:
 		return fmt.Sprintf("close the ACL of %s, and undo again", j.toClose.Path)
 	case Expiring: // undo takes the deleteall for a later change, and so leaves it again
-		return "stop its clients, delete it with deleteall, and run: " + restore(p.firstDeletionBelow(j))
+		const steps = "stop its clients, delete it with deleteall, which loses their new znodes, and "
+		if first := p.firstDeletionBelow(j); first > j.lastByOther {
+			return steps + "run: " + restore(first)
+		}
+		// Others wrote between the deletions, so no single point has all that undo restores.
+		return steps + "use paddock restore --path with a point from paddock history"
 	case Ephemeral:
 		return "stop its owner, and undo again"
 	case Denied:
 		return "undo again with a login that may"
 	case Moved:
-		if root := p.target.moves.scope[j.creator]; root != "" {
+		if m, ok := p.target.moves.by[j.creator]; ok {
 			s := p.target.selection([]Session{{ID: proto.SessionID(j.creator)}})
-			s.root = root
+			s.root, s.until = m.root, max(s.until, m.until)
 			return "to revert the move: " + command(append(s.args(), "-i"), p.opt.Flags)
 		}
 	}
@@ -119,37 +123,55 @@ func (p *Plan) firstDeletionBelow(j *job) proto.Zxid {
 	return first
 }
 
-// NeedsAgain reports whether the remedy for a left path ends with Options.Again.
-func (p *Plan) NeedsAgain() bool {
-	return slices.ContainsFunc(p.jobs, func(j *job) bool {
-		return j.left == Replaced || j.left == Exposed || j.left == Ephemeral || j.left == Denied
-	})
+// Again returns the command for the remedies that say "undo again", or "" if there are none.
+func (p *Plan) Again() string {
+	leaves := func(reasons ...Reason) bool {
+		return slices.ContainsFunc(p.jobs, func(j *job) bool { return slices.Contains(reasons, j.left) })
+	}
+	switch {
+	case p.target.rollback:
+		return ""
+	case leaves(Replaced):
+		return p.opt.Again + " --values --acls"
+	case leaves(Exposed, Ephemeral, Denied):
+		return p.opt.Again
+	}
+	return ""
 }
 
-// Later returns the sessions that made the later changes of the paths that the plan leaves. Where those cancel out,
-// as after an undo that was taken back, it also returns the command that includes their sessions. That command never
-// adds a session that has owned an ephemeral znode.
-func (p *Plan) Later() (sessions []Session, including string) {
-	t := p.target
-	ofLeft, blocked := tallies{}, map[string]bool{}
-	for key, n := range t.later.changes {
-		if t.recordAt(key.path) == nil || p.jobOf(key.path).left == "" {
-			continue
+// Later returns the sessions that made the later changes of the paths that the plan leaves.
+func (p *Plan) Later() []Session { return p.laterOfLeft().sessions(p.target.chroot) }
+
+func (p *Plan) laterOfLeft() tallies {
+	changes := tallies{}
+	for key, n := range p.target.later.changes {
+		if p.target.recordAt(key.path) != nil && p.jobOf(key.path).left != "" {
+			changes[key] = n
 		}
-		ofLeft[key] = n
-		_, isOwner := t.owners[key.session]
-		blocked[key.path] = blocked[key.path] || isOwner || !t.later.cancelOut(key.path, p.jobOf(key.path).known)
 	}
-	sessions = ofLeft.sessions(t.chroot)
-	maps.DeleteFunc(ofLeft, func(key sessionPath, _ *tally) bool { return blocked[key.path] })
-	if len(ofLeft) == 0 {
-		return sessions, ""
+	return changes
+}
+
+// WithLater returns the command that also reverts the sessions whose later changes of a left path cancel out, as after
+// an undo that was taken back. It adds none that has owned an ephemeral znode, and is "" if it would add nothing.
+func (p *Plan) WithLater() string {
+	t, changes := p.target, p.laterOfLeft()
+	byApplication := map[string]bool{}
+	for key := range changes {
+		if _, isOwner := t.owners[key.session]; isOwner {
+			byApplication[key.path] = true
+		}
 	}
 	s := t.selection(t.sessions)
-	for key, n := range ofLeft {
-		s.sessions, s.until = append(s.sessions, proto.SessionID(key.session)), max(s.until, n.last.zxid)
+	for key, n := range changes {
+		if !byApplication[key.path] && t.later.cancelOut(key.path, p.jobOf(key.path).known) {
+			s.sessions, s.until = append(s.sessions, proto.SessionID(key.session)), max(s.until, n.last.zxid)
+		}
 	}
-	return sessions, command(append(s.args(), "-i"), p.opt.Flags)
+	if len(s.sessions) == len(t.sessions) {
+		return ""
+	}
+	return command(append(s.args(), "-i"), p.opt.Flags)
 }
 
 // TakeBack returns the command that reverts what Apply has written, or "" if it has at most raised versions.

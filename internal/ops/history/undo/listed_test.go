@@ -148,7 +148,8 @@ func TestUndoLeavesAnACLWhoseGuardIsOpenNow(t *testing.T) {
 				return target
 			}
 			p := s.plan(find(), Options{})
-			if want := []Left{{"/shop/db", Exposed, "/shop"}}; !slices.Equal(p.Left(), want) || p.Summary().Total() > 0 {
+			want := []Left{{"/shop/db", Exposed, "/shop", "close the ACL of /shop, and undo again"}}
+			if !slices.Equal(p.Left(), want) || p.Summary().Total() > 0 {
 				t.Errorf("deleted %t: the plan has %v, and leaves %v", deleted, p.Summary(), p.Left())
 			}
 			s.do(setACL("/shop", own(zk.PermAll)))

@@ -25,6 +25,7 @@ type record struct {
 
 	clock          proto.Zxid // of the change that the record is taking
 	deleter        int64      // the session that made deleted
+	lastByOther    proto.Zxid // see search; as of that deletion
 	creator        int64      // the session that made created
 	counter        int32      // the highest that the path has had
 	removedBy      actor      // who deleted it last

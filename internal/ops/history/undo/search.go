@@ -32,6 +32,7 @@ type search struct {
 
 	first, last           past.Point // of the selected changes
 	rangeFirst, rangeLast proto.Zxid // of all changes in the range
+	lastByOther           proto.Zxid // of a change in the subtree that is not a chosen author's
 	opening               past.Change
 	unrequested           unrequested
 	multis                multis
@@ -149,8 +150,8 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 	if z == nil || !tree.Contains(s.root, c.Path) {
 		if path.Base(c.Path) != subtree.ScratchName {
 			s.multis.note(&s.multis.outside, c.Zxid)
-			if s.kinds.Creates && inRange {
-				s.moves.noteOutside(c, s.root)
+			if s.kinds.Creates {
+				s.moves.noteOutside(c, s.root, inRange)
 			}
 		}
 		return
@@ -162,6 +163,9 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 	case inRange && s.choice.includes(c):
 		by = chosen
 		s.noteLost(c, z)
+	}
+	if by == other && !z.isEphemeral() {
+		s.lastByOther = c.Zxid
 	}
 	r := s.records[c.Path]
 	if r == nil && by != chosen {
@@ -221,7 +225,7 @@ func (s *search) visitDelete(r *record, c past.Change, z *znode, by actor, kinds
 	if by != chosen {
 		return
 	}
-	r.deleter = c.Session
+	r.deleter, r.lastByOther = c.Session, s.lastByOther
 	if kinds.deletions() {
 		s.count(c, z).deleted++
 	} else {

@@ -116,7 +116,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 		deletedUnread: map[string]proto.Zxid{}, moves: newMoves(), later: newLater()}
 	s.system, s.onACL = kinds.ACLs, noteACL
 	if kinds.Creates {
-		s.onBegin = s.moves.findLocks
+		s.onBegin = s.moves.findEphemerals
 	}
 	if err := s.read(ctx); err != nil {
 		return nil, err

@@ -4,15 +4,12 @@ package undo
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
 	"paddock/internal/data/change"
-	"paddock/internal/data/tree"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/security/acl"
-	"paddock/proto"
 )
 
 // This file has what a search remembers of the changes that it does not select.
@@ -48,42 +45,6 @@ func (u unrequested) String() string {
 	}
 	return fmt.Sprintf("the chosen authors also %s of the znodes in this subtree; to revert that too, add %s",
 		strings.Join(deeds, " and "), strings.Join(slices.Compact(flags), " "))
-}
-
-// moves finds the sessions that deleted a znode outside the subtree. What they created in it may be the other half
-// of a move, which can take several transactions and need not keep any name.
-type moves struct {
-	scope map[int64]string // for each session, the lowest path that contains the subtree and those deletions
-	locks map[string]bool  // ephemeral znodes outside the subtree, whose deletion loses nothing
-}
-
-func newMoves() moves { return moves{scope: map[int64]string{}, locks: map[string]bool{}} }
-
-func (m moves) findLocks(v tree.View) {
-	clear(m.locks)
-	for _, id := range v.EphemeralOwners() {
-		for _, at := range v.Ephemerals(id) {
-			m.locks[at] = true
-		}
-	}
-}
-
-func (m moves) noteOutside(c past.Change, root string) {
-	switch {
-	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
-		m.locks[c.Path] = true
-	case c.Op != change.Delete:
-	case m.locks[c.Path], byServer(c):
-		delete(m.locks, c.Path)
-	default:
-		if wider := m.scope[c.Session]; wider != "" {
-			root = wider
-		}
-		for !tree.Contains(root, c.Path) {
-			root = path.Dir(root)
-		}
-		m.scope[c.Session] = root
-	}
 }
 
 // later holds the changes that other clients made to a path after a selected change.
@@ -149,11 +110,11 @@ func (p *Plan) withoutLater(j *job) (r record, ok bool) {
 		found = finding{j.known, *j.record}
 	}
 	r = found.record
-	switch {
-	case p.opt.Later == KeepLater, !r.isSelected(p.target.kinds.at(j.path)):
+	if p.opt.Later == KeepLater || !r.isSelected(p.target.kinds.at(j.path)) {
 		return r, false
-	case sameState(found.znode, j.have):
-	case p.opt.Later != DiscardLater, j.have == nil, j.have.isEphemeral():
+	}
+	discards := p.opt.Later == DiscardLater && j.have != nil && !j.have.isEphemeral()
+	if !discards && !sameState(found.znode, j.have) {
 		return r, false
 	}
 	if r.created != nil && j.have != nil {

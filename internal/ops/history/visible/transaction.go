@@ -57,7 +57,7 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 	if err != nil {
 		return q, undo.Kinds{}, err
 	}
-	if root == "" || !tree.Contains(root, r.abs(at)) {
+	if root == "" || last.Op == change.SetACL || !tree.Contains(root, r.abs(at)) {
 		return q, undo.Kinds{}, undo.ErrNothingChanged
 	}
 	if outside {
@@ -66,7 +66,7 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 	r.noteEphemerals(ctx, ephemerals, z)
 	q.Path = r.rel(root)
 	if !onlyDeletes || last.Path != root {
-		return q, undo.Kinds{Values: true, Creates: true}, nil
+		return q, undo.Kinds{Values: true, ACLs: true, Creates: true}, nil // a multi can replace a znode
 	}
 	q.Sessions = []int64{last.Session}
 	if earlier != nil && !*earlier {
@@ -86,10 +86,6 @@ var (
 	ErrOnlyInPart = errors.New("the transaction cannot be reverted as a whole, so nothing was written")
 )
 
-// conflicts are the reasons that can end if later changes are discarded.
-var conflicts = []undo.Reason{undo.ValueChanged, undo.ACLChanged, undo.ExistsAgain, undo.CreatedAndChanged,
-	undo.ChildStays, undo.Moved}
-
 // UndoAll plans to revert all that Transaction has returned, except ephemeral znodes, or fails.
 // After ErrConflict, overwrite can discard the later changes.
 func (r *Reader) UndoAll(ctx context.Context, q past.Query, kinds undo.Kinds, overwrite bool) (*undo.Plan, error) {
@@ -104,17 +100,20 @@ func (r *Reader) UndoAll(ctx context.Context, q past.Query, kinds undo.Kinds, ov
 	if r.unreachable != "" {
 		return nil, fmt.Errorf("%w: %s", ErrOnlyInPart, r.unreachable)
 	}
-	var conflict error
-	for _, l := range plan.Left() {
-		switch {
-		case l.Reason == undo.Merged, l.Reason == undo.LostEphemeral:
-		case overwrite || !slices.Contains(conflicts, l.Reason):
-			return nil, fmt.Errorf("%w: %s: %s", ErrOnlyInPart, l.Path, l.Why())
-		case conflict == nil:
-			conflict = fmt.Errorf("%w: %s: %s", ErrConflict, l.Path, l.Why())
-		}
+	left := plan.Left()
+	i := slices.IndexFunc(left, func(l undo.Left) bool {
+		return l.Reason != undo.Merged && l.Reason != undo.LostEphemeral
+	})
+	if i < 0 {
+		return plan, nil
 	}
-	return plan, conflict
+	if overwrite {
+		return nil, fmt.Errorf("%w: %s: %s", ErrOnlyInPart, left[i].Path, left[i].Why())
+	}
+	if _, err := r.UndoAll(ctx, q, kinds, true); err != nil { // so overwrite would not help
+		return nil, err
+	}
+	return nil, fmt.Errorf("%w: %s: %s", ErrConflict, left[i].Path, left[i].Why())
 }
 
 // noteEphemerals warns of the ephemeral znodes that transaction z has created, because Undo deletes none.

@@ -17,7 +17,7 @@ func TestOnlyAnUnusedSessionWithCredentialsCloses(t *testing.T) {
 		defer p.Close()
 		e.Login.Timeout, e.Login.Dialer = time.Minute, testnet.Dialer(t)
 		use := func(credentials ...dial.Credential) *Session {
-			s, err := p.share(e, credentials)
+			s, err := p.share(e, credentials, "")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -105,7 +105,7 @@ func explain(err error) error {
 	case errors.Is(err, visible.ErrConflict):
 		return as(http.StatusConflict, "Differs", "To discard those later changes, set overwrite.")
 	case errors.Is(err, visible.ErrOnlyInPart):
-		return as(http.StatusConflict, "Refused", "Undo the later changes first, or revert a part with Undo deletions.")
+		return as(http.StatusConflict, "Refused", "Undo any later changes first, or revert a part with Undo deletions.")
 	case errors.Is(err, undo.ErrChangedAgain):
 		return as(http.StatusConflict, "Differs",
 			"To overwrite the later change, view the znode as it was before and choose Restore this value.")

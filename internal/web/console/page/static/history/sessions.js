@@ -21,7 +21,7 @@ export const repeatedWork = 'Reverting an application’s own changes can make i
  * @returns {Step}
  */
 export function sessionsStep({ sessions, total }, preview) {
-  const groups = Map.groupBy(sessions, ({ group, session }) => group ?? session).values().map(groupRow).toArray();
+  const groups = [...Map.groupBy(sessions, ({ group, session }) => group ?? session).values()].map(groupRow);
   const inputs = groups.flatMap((group) => group.inputs);
   const all = checkbox(`All ${count(total)} sessions`);
   const list = h('ul', { class: 'lines boxed', 'aria-label': 'Sessions' },
