@@ -31,13 +31,22 @@ func (c muteConn) Write(b []byte) (int, error) {
 	}
 }
 
+func (c muteConn) Read(b []byte) (int, error) {
+	select {
+	case <-c.muted:
+		return 0, net.ErrClosed
+	default:
+		return c.TCPConn.Read(b)
+	}
+}
+
 func (muteConn) Close() error { return nil }
 
 // This test needs real sockets, because only the kernel responds to keepalive probes.
 func TestExpiryTellsAPausedClientFromACutNetwork(t *testing.T) {
 	t.Parallel()
-	for socket, cut := range map[string]bool{"open": false, "unreachable": true} {
-		t.Run(socket, func(t *testing.T) {
+	for fault, socket := range map[string]string{"pause": "open", "full buffer": "open", "cut": "unreachable"} {
+		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			c := &cluster{t: t}
 			s := servertest.Start(t, servertest.Options{Settings: map[string]string{"tickTime": "500"}})
@@ -53,8 +62,15 @@ func TestExpiryTellsAPausedClientFromACutNetwork(t *testing.T) {
 				return only, nil
 			}
 			client := servertest.Connect(t, s.Addr(), zk.WithDialer(dial), zk.WithSessionTimeout(8*time.Second))
+			_, err = client.Create(t.Context(), "/large", make([]byte, 500_000), zk.OpenACL, 0)
+			c.must(err)
 			close(only.muted)
-			if cut {
+			switch fault {
+			case "full buffer": // the kernel then probes at growing intervals
+				c.must(only.SetReadBuffer(4096))
+				_, err = only.TCPConn.Write([]byte("\x00\x00\x00\x13\x00\x00\x00\x09\x00\x00\x00\x04\x00\x00\x00\x06/large\x00"))
+				c.must(err)
+			case "cut":
 				c.must(dropAllPackets(only.TCPConn))
 			}
 			s.Log.Await(t, "session expired")

@@ -83,7 +83,7 @@ func TestExpiryIsExplainedByTheLastServer(t *testing.T) {
 				time.Sleep(time.Minute)
 
 				lines := map[int]string{lead: fmt.Sprintf("timeout=10s server=%d ephemerals=2 first=/lock-a", sid)}
-				lines[sid] = `user=\S*billing\S*` + silent + "socket=" + tc.socket + " ephemerals=2 first=/lock-a"
+				lines[sid] = `user=digest:billing` + silent + "socket=" + tc.socket + " ephemerals=2 first=/lock-a"
 				c.wantExpiryLines(holder, lines)
 				lines[lead] = fmt.Sprintf("server=%d ephemerals=0", sid)
 				lines[sid] = silent + "socket=" + tc.socket + " ephemerals=0"
@@ -110,6 +110,18 @@ func TestEarlierServerDoesNotExplainAnExpiry(t *testing.T) {
 			c.wantExpiryLines(d, map[int]string{c.Leader(): leader, 5: "socket=open"})
 		})
 	}
+}
+
+func TestExpiryAfterARejectedRequest(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		c := newCluster(t, "p", "")
+		c.Start()
+		d := c.doomed(expiryTimeout, 1)
+		_, err := d.conn.Write([]byte{0x7f, 0, 0, 0}) // the length of a huge frame
+		c.must(err)
+		time.Sleep(time.Minute)
+		c.wantExpiryLines(d, map[int]string{1: "socket=closed-by-server"})
+	})
 }
 
 func TestLeaderNamesALostMember(t *testing.T) {

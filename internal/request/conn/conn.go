@@ -162,7 +162,12 @@ func (c *conn) Alive() bool {
 // Socket implements pipeline.Link.
 func (c *conn) Socket() pipeline.SocketState {
 	tcp, ok := c.tcp.(*net.TCPConn)
-	return pipeline.SocketState{Unread: ok && tcpUnread(tcp) > 0, WindowOpen: ok && tcpWindowOpen(tcp)}
+	if !ok {
+		return pipeline.SocketState{}
+	}
+	state := pipeline.SocketState{Unread: tcpUnread(tcp) > 0, WindowOpen: tcpWindowOpen(tcp)}
+	state.SinceInput, state.Unanswered = tcpContact(tcp)
+	return state
 }
 
 // Hangup closes the connection after the queued replies are written.

@@ -55,6 +55,9 @@ func (s *service) serve(c *conn) {
 		if disconnected(err) && !c.closing.Load() && !c.client.Gone() {
 			s.opt.Pipeline.Meters().Clients.Dropped.Add(1)
 		}
+		if !disconnected(err) {
+			c.client.RecordRejection()
+		}
 		c.inputEnded(err)
 		s.log.session(c.client, "connection ends")
 	}

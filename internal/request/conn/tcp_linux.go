@@ -42,6 +42,12 @@ func tcpWindowOpen(c *net.TCPConn) bool {
 	return info.Snd_wnd > info.Snd_mss
 }
 
+// tcpContact returns the age of c's last input, and whether a probe or a retransmission awaits its acknowledgement.
+func tcpContact(c *net.TCPConn) (sinceInput time.Duration, unanswered bool) {
+	info := tcpInfo(c)
+	return time.Duration(info.Last_data_recv) * time.Millisecond, info.Probes > 0 || info.Retransmits > 0
+}
+
 // tcpUnread returns how many bytes have arrived on c and are not read yet, or 0 if that is unknown.
 func tcpUnread(c *net.TCPConn) (n int) {
 	control(c, func(fd int) { n, _ = unix.IoctlGetInt(fd, unix.SIOCINQ) })

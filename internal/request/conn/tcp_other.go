@@ -13,6 +13,9 @@ import (
 // tcpSilence returns 0: this system does not say when an acknowledgement has arrived.
 func tcpSilence(*net.TCPConn) time.Duration { return 0 }
 
+// tcpContact knows nothing, so a cut network looks like a paused peer.
+func tcpContact(*net.TCPConn) (sinceInput time.Duration, unanswered bool) { return 0, false }
+
 // tcpUnread returns 0, so only what is read ahead shows that a frame has arrived.
 func tcpUnread(*net.TCPConn) int { return 0 }
 

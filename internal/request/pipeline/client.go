@@ -61,7 +61,7 @@ type Client struct {
 
 	// For the line of an expiry.
 	heard        atomic.Int64 // when the session was last renewed, as a time.Duration
-	disconnected atomic.Bool  // Disconnect was called
+	disconnected atomic.Bool  // by Disconnect, or for a fault that package conn has found
 
 	usesKeeperOps atomic.Bool // it has discovered or used Keeper's operations
 
@@ -180,5 +180,8 @@ func (c *Client) Disconnect() {
 	c.disconnected.Store(true)
 	c.link.Hangup("")
 }
+
+// RecordRejection records that the server, and not the client, is closing the connection.
+func (c *Client) RecordRejection() { c.disconnected.Store(true) }
 
 const whyMoved = "its session has moved to another server"

@@ -4,6 +4,7 @@ package pipeline
 
 import (
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -40,6 +41,7 @@ type contact struct {
 const (
 	socketOpen        = "open"             // and the client's host responds to probes, as far as the system tells
 	socketUnreachable = "unreachable"      // open, but the host does not
+	socketUnread      = "unread"           // open, with input that this server has failed to read in time
 	socketClosed      = "closed-by-client" // or by its host, or reset on the way
 	socketDropped     = "closed-by-server"
 )
@@ -62,13 +64,18 @@ func (p *Pipeline) probeSilentClients() {
 		}
 	})
 	for _, c := range silent {
-		c.link.Silence(c.probePeriod())
+		c.link.Silence(c.probePeriod()) // its first call turns the probes on
 	}
 }
 
 // openContact describes a connection that is still open.
 func (c *Client) openContact() *contact {
-	if c.link.Silence(c.probePeriod()) > c.probePeriod()*5/2 {
+	socket := c.link.Socket()
+	ignoredFor := c.srv.now() - socket.SinceInput - time.Duration(c.heard.Load())
+	switch {
+	case ignoredFor > c.timeout()/2 && socket.WindowOpen: // without a window, the server waits for the client to read
+		return c.contact(socketUnread)
+	case socket.Unanswered && c.link.Silence(c.probePeriod()) > c.probePeriod()*5/2:
 		return c.contact(socketUnreachable)
 	}
 	return c.contact(socketOpen)
@@ -137,7 +144,8 @@ func (p *Pipeline) describeExpiry(v tree.View, s *session.Session, last *contact
 			fields = append(fields, "server", "unknown", "opened_on", byte(s.ID()>>56))
 		}
 	} else {
-		fields = append(fields, "timeout", last.timeout, "user", audit.Users(p.opt.ACL.PublicNames(last.ids)),
+		_, user, _ := strings.Cut(audit.Describe(p.opt.ACL.PublicNames(last.ids)), " ") // as in paddock history
+		fields = append(fields, "timeout", last.timeout, "user", user,
 			"address", last.peer, "silent", (p.now() - last.heard).Round(time.Millisecond), "socket", last.socket)
 	}
 	paths := v.Ephemerals(s.ID())

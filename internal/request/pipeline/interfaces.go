@@ -36,6 +36,9 @@ type Link interface {
 type SocketState struct {
 	Unread     bool // input has arrived that the server has not read yet
 	WindowOpen bool // the peer has room for more output
+	Unanswered bool // the peer's host has not acknowledged a probe or a retransmission
+
+	SinceInput time.Duration // the age of the last data that has arrived
 }
 
 // Backlog is the input of a connection that has not been passed to Serve yet.

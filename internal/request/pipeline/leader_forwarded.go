@@ -100,7 +100,9 @@ func (p *Pipeline) TouchRemote(from int64, touches []Touch) {
 	for _, t := range touches {
 		if s := p.sessions.Get(t.Session); s != nil && !s.Local() {
 			s.Prolong(now, max(0, t.TimeoutMs))
-			s.HeardOn(from)
+			if owner, ok := s.Owner().(member); !ok || owner == member(from) { // an earlier server may report late
+				s.HeardOn(from)
+			}
 		}
 	}
 }
