@@ -127,7 +127,9 @@ func (p *Plan) unfinished(want, have []zk.ACL) bool {
 		w.Perms &^= zk.PermRead &^ h.Perms
 		return w == h
 	}
-	foreign := func(a zk.ACL) bool { return a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a) }
+	foreign := func(a zk.ACL) bool {
+		return a != p.addressEntry() && (a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a))
+	}
 	begins := func(base []zk.ACL) bool {
 		return len(have) > len(base) && slices.EqualFunc(base, have[:len(base)], sameButRead) &&
 			!slices.ContainsFunc(have[len(base):], foreign)

@@ -130,6 +130,35 @@ func TestOnlyCommonReadersHaveAccessWhileValuesReturn(t *testing.T) {
 	}
 }
 
+func TestUndoOfAddressesNeedsNoLogin(t *testing.T) {
+	for _, interrupted := range []bool{false, true} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := newPrivateSite(t, nil).anonymous()
+			reader := func(address string) []zk.ACL {
+				return []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}, {Perms: zk.PermRead, Scheme: "ip", ID: address}}
+			}
+			s.do(zk.CreateOp("/w", []byte("v1"), reader("192.0.2.1"), 0))
+			q := past.Query{Path: "/w", Since: s.now(), Who: only(s)}
+			s.do(setACL("/w", reader("192.0.2.2")), set("/w", "v2"))
+
+			operator, kinds := s.anonymous(), Kinds{Values: true, ACLs: true}
+			if interrupted {
+				ctx, stop := context.WithCancel(s.ctx)
+				defer stop()
+				operator.plan(s.selected(q, kinds), Options{}).Plan.Apply(ctx, stopAtFirstWrite{progress.None, stop})
+				s.expect("/w", "v2", 1)
+				list, _ := s.stored("/w")
+				if slices.ContainsFunc(list, func(e zk.ACL) bool { return e.ID != "127.0.0.1" && e.Perms != 0 }) {
+					t.Errorf("between the writes, the ACL is %v", list)
+				}
+			}
+			operator.apply(s.selected(q, kinds), Options{})
+			s.expect("/w", "v1", 2)
+			s.expectACL("/w", reader("192.0.2.1"))
+		})
+	}
+}
+
 // Only /shop protected the open /shop/db. It was opened after /shop/db had got a closed ACL of its own.
 func TestUndoLeavesAnACLWhoseGuardIsOpenNow(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
