@@ -70,7 +70,7 @@ func TestAdminCommands(t *testing.T) {
 	want("set limit.app=path:/zookeeper/** ANN", 0, `^(\S+ +limit.app=.*\n){2}$`)
 	want("reset limit.ap ANN", 1, "none of the specified servers has the setting limit.ap\n")
 	want("reset limit.app ANN", 0, `^(\S+ +limit.app= +removed\n){2}$`)
-	want("set acl.subtrees=/a,/b ANN", 0, `\n(\S+ the previous value was acl.subtrees=\n){2}$`)
+	want("set acl.subtrees=/a,/b ANN", 0, `\n(\S+ the previous value was acl.subtrees=\n.* refuses to restart.\n){2}$`)
 	want("set acl.subtrees=/b ANN", 0, `was acl.subtrees=/a,/b\nwarning: acl.subtrees no longer lists /a, so`)
 	want("set acl.subtrees=/b ANN", 0, `^(\S+ +acl.subtrees=/b .*\n){2}$`)
 	want("set acl.subtrees=/* ANN", 0, `\n(\S+ the previous value was acl.subtrees=/b\n){2}$`)
