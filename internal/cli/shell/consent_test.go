@@ -98,8 +98,14 @@ func TestAFileWithAnUnknownListIsNotGuessedAt(t *testing.T) {
 		{"path":"/s/db","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}]}`
 	servertest.Bubble(t, func(t *testing.T) {
 		addr := isolatedShop(t, "/shop", "srvr")
-		try(t, addr, file, asShop+"import - /archive/s", exitFailed, "/archive/s/db", "--acl-subtrees")
+		try(t, addr, file, asShop+"import - /archive/s", exitFailed, "/archive/s/db", "mark in the file",
+			"Export again", "--acl-subtrees", `delete "listUnknown"`)
 		try(t, addr, "", "ls /archive", exitOK, "[]")
+		asListed := strings.Replace(file, `"listUnknown":true,`, "", 1)
+		try(t, addr, asListed, asShop+"import - /archive/listed", exitOK)
+		try(t, addr, "", "get /archive/listed/db", exitFailed)
+		try(t, addr, strings.Replace(asListed, `,"listed":true`, "", 1), asShop+"import - /archive/unlisted", exitOK)
+		try(t, addr, "", "get /archive/unlisted/db", exitOK)
 		try(t, addr, file, asShop+"import - /shop/s", exitOK, "2 created")
 	})
 }

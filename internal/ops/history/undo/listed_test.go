@@ -135,7 +135,8 @@ func TestUndoOfAddressesNeedsNoLogin(t *testing.T) {
 		testnet.Bubble(t, func(t *testing.T) {
 			s := newPrivateSite(t, nil).anonymous()
 			reader := func(address string) []zk.ACL {
-				return []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}, {Perms: zk.PermRead, Scheme: "ip", ID: address}}
+				owner := zk.ACL{Perms: zk.PermAll, Scheme: "ip", ID: "127.0.0.1"}
+				return []zk.ACL{owner, {Perms: zk.PermRead, Scheme: "ip", ID: address}}
 			}
 			s.do(zk.CreateOp("/w", []byte("v1"), reader("192.0.2.1"), 0))
 			q := past.Query{Path: "/w", Since: s.now(), Who: only(s)}

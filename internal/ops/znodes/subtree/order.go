@@ -43,8 +43,8 @@ func (w *Write) CloseFirst(interim []zk.ACL) {
 }
 
 // interimACL returns what a copy passes to CloseFirst. It allows the writes that old does, so that the copy can go on,
-// and the session's own logins keep reading.
-func (p *Copy) interimACL(ctx context.Context, path string, old, final []zk.ACL) ([]zk.ACL, error) {
+// and the session's own logins keep reading. Without a login, the admin permission is enough: see sender.check.
+func (p *Copy) interimACL(ctx context.Context, path string, old, final []zk.ACL) []zk.ACL {
 	isForeign := func(e zk.ACL) bool { return !p.site.isLogin(ctx, e) }
 	logins := slices.DeleteFunc(slices.Clone(old), isForeign)
 	unmasked := slices.DeleteFunc(slices.Clone(old), masked) // without its hash, an entry admits nobody
@@ -52,13 +52,11 @@ func (p *Copy) interimACL(ctx context.Context, path string, old, final []zk.ACL)
 	if acl.IsPublic(old) { // the final readers could read all along
 		list = append(list, final...)
 	}
-	if !p.site.List(ctx).MayHave(p.site.full(path)) || p.permits.allows(ctx, list, zk.PermRead) {
-		return list, nil
+	mayLockOut := p.site.List(ctx).MayHave(p.site.full(path)) && !p.permits.allows(ctx, list, zk.PermRead)
+	if mayLockOut && p.site.identity(ctx).LoggedIn() { // a repeated copy must read below the znode
+		list = append(list, zk.ACL{Perms: zk.PermRead, Scheme: acl.Auth})
 	}
-	if !p.site.identity(ctx).LoggedIn() {
-		return nil, &AnonymousError{path}
-	}
-	return append(list, zk.ACL{Perms: zk.PermRead, Scheme: acl.Auth}), nil // the copy still reads below the znode
+	return list
 }
 
 // earlyACLSets returns how many of the setACLs of w come before all data.

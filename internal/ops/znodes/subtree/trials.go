@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paddock/internal/security/acl"
@@ -26,23 +27,32 @@ func (e *ForbiddenError) Unwrap() error { return e.trial }
 
 // confirm returns a *ForbiddenError if the server denies one of the doubtful permissions.
 func (p *permits) confirm(ctx context.Context) error {
-	for i, d := range p.doubts {
-		denial, err := try(ctx, p.site.Client, d.perm, d.write)
-		if err != nil {
-			return err
-		}
-		if denial == nil {
-			continue
-		}
-		refusal := &ForbiddenError{Reasons: []string{d.String()}, trial: denial}
-		for _, later := range p.doubts[i+1:] {
-			if !later.guessed && later.acl != nil {
-				refusal.Reasons = append(refusal.Reasons, later.String())
-			}
-		}
-		return refusal
+	if p.verdict == nil {
+		p.verdict = tryAll(ctx, p.site.Client, p.doubts)
 	}
-	return nil
+	p.doubts = nil
+	return p.verdict
+}
+
+// tryAll sends the trials of all doubts at once.
+func tryAll(ctx context.Context, c *zk.Client, doubts []*doubt) error {
+	denials := make([]error, len(doubts))
+	err := Each(len(doubts), func(i int) (err error) {
+		denials[i], err = try(ctx, c, doubts[i].perm, doubts[i].write)
+		return err
+	})
+	first := slices.IndexFunc(denials, func(denial error) bool { return denial != nil })
+	if err != nil || first < 0 {
+		return err
+	}
+	refusal := &ForbiddenError{trial: denials[first]}
+	for i, d := range doubts {
+		isTelling := denials[i] != nil && !d.guessed && d.acl != nil
+		if i == first || isTelling && len(refusal.Reasons) < maxReasons {
+			refusal.Reasons = append(refusal.Reasons, d.String())
+		}
+	}
+	return refusal
 }
 
 // try returns the server's refusal if it does not permit a write, and an error if it does not tell.
