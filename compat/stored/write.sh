@@ -208,6 +208,28 @@ write_started() {
 	store started data log stale
 }
 
+# A start without the logs of a fuzzy snapshot marks its own snapshot as incomplete. disk has those logs.
+write_incomplete() {
+	mkdir "$work/incomplete"
+	cd "$work/incomplete"
+	printf '%s\n' dataDir=./data dataLogDir=./log "clientPort=${Z#*:}" admin.enableServer=false >zoo.cfg
+	serve one zoo.cfg
+	wait_for serves
+	fill
+	stop one
+	serve one zoo.cfg
+	wait_for serves
+	cli export /app "$out/incomplete.json"
+	stop one
+	mv data/version-2/snapshot.f data/version-2/snapshot.3 # an earlier name makes it fuzzy
+	mv log disk
+	mkdir -p log/version-2
+	serve one zoo.cfg
+	wait_for serves
+	stop one
+	store incomplete data disk
+}
+
 # A start leaves .paddock.subtrees, and a backup has its entries in the manifest. Only acl.subtrees closes /shop/total.
 write_subtrees() {
 	mkdir "$work/subtrees"

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -301,6 +302,64 @@ func TestLogDiskIsMissingAfterASwitch(t *testing.T) {
 	})
 }
 
+// withFuzzySnapshot returns a stopped server whose newest snapshot ends after the creation of /acknowledged, and
+// lacks that znode. The directories before and during are copies of the logs, named for the time of that snapshot.
+func withFuzzySnapshot(t *testing.T) *site {
+	s := newSite(t, true)
+	s.Settings["snapCount"] = "40"
+	s.run("/first")
+	s.run()
+	s.sh("cp -a log before")
+	disk := holdSnapshots(t, s.Server)
+	s.c.must(s.Start())
+	for i := 0; !disk.reached.Load(); i++ {
+		s.write(fmt.Sprint("/first/", i))
+		time.Sleep(10 * time.Millisecond)
+	}
+	s.write("/first/during")
+	s.sh("cp -a log during")
+	s.write("/acknowledged")
+	disk.release()
+	s.c.must(s.Stop())
+	return s
+}
+
+func TestLateLogDiskAfterAFuzzySnapshot(t *testing.T) {
+	for name, tc := range map[string]struct {
+		late   string // makes the directory beneath the mount point
+		starts int
+	}{
+		"logs that end before it":  {"mv before log", 2},
+		"logs that end within it":  {"mv during log", 1}, // their marker is current, so a second start trusts them
+		"an empty directory":       {"mkdir -p log/version-2", 2},
+		"the first start, no mark": {"mv before log; rm */version-2/.paddock.started", 1},
+	} {
+		runInBubble(t, name, func(t *testing.T) {
+			s := withFuzzySnapshot(t)
+			s.sh("mv log disk; " + tc.late)
+			for i := range tc.starts {
+				s.run(fmt.Sprint("/astray", i))
+			}
+			s.wantWarnings("the log has lost", 1)
+			s.sh("rm -r log; mv disk log")
+			s.want("acknowledged first zookeeper")
+			s.want("acknowledged first zookeeper")
+			s.wantWarnings("while logs were missing", 1)
+			s.wantWarnings("the tree differs", 0)
+		})
+	}
+}
+
+func TestLostLogDiskAfterAFuzzySnapshot(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		s := withFuzzySnapshot(t)
+		s.sh("rm -r log; mv during log")
+		s.run("/new")
+		s.want("first new zookeeper")
+		s.wantWarnings("while logs were missing", 0)
+	})
+}
+
 func TestResetLeavesNoMarkerBehind(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		s := newSite(t, true)
@@ -366,6 +425,7 @@ type heldSnapshots struct {
 	vfs.FS
 	held    chan struct{}
 	release func()
+	reached atomic.Bool // a snapshot has begun
 }
 
 func holdSnapshots(t *testing.T, s *servertest.Server) *heldSnapshots {
@@ -378,6 +438,7 @@ func holdSnapshots(t *testing.T, s *servertest.Server) *heldSnapshots {
 
 func (h *heldSnapshots) OpenFile(name string, flag int, perm os.FileMode) (vfs.File, error) {
 	if strings.HasPrefix(filepath.Base(name), "tmp-snapshot.") {
+		h.reached.Store(true)
 		<-h.held
 	}
 	return h.FS.OpenFile(name, flag, perm)

@@ -23,6 +23,9 @@ type Started struct {
 	Snapshot proto.Zxid `json:"snapshot,omitempty"`
 	Replaces proto.Zxid `json:"replaces,omitempty"`
 
+	// Incomplete is the newest snapshot, if a start wrote that although the logs lacked some of its transactions.
+	Incomplete proto.Zxid `json:"incomplete,omitempty"`
+
 	// DoubtedBy is set only beside the logs. It is the higher Count that a start has found beside the snapshots.
 	DoubtedBy int64 `json:"doubtedBy,omitempty"`
 }

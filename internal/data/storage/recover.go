@@ -43,6 +43,8 @@ type recovery struct {
 	plan  Plan
 	out   Recovered
 
+	incomplete string // the path of a snapshot to ignore and remove; see hidesLogs
+
 	check  *replayCheck
 	torn   *tornLog
 	padded []tornLog // intact logs that end in padding
@@ -95,6 +97,10 @@ func (r *recovery) makePlan() error {
 	logs, foreignLogs, err := s.logs()
 	if err != nil {
 		return err
+	}
+	if s.hidesLogs(snapshots, logs) {
+		r.incomplete = snapshots[len(snapshots)-1].Path
+		snapshots = snapshots[:len(snapshots)-1]
 	}
 	r.out.Logs = logs
 	r.out.Ignored = append(foreignLogs, foreignSnapshots...)

@@ -52,13 +52,12 @@ func (s *Store) InspectStart(loaded, last proto.Zxid, maxLog int64) (*Start, err
 	logs = slices.DeleteFunc(logs, func(f File) bool { return f.Zxid > loaded })
 	st := &Start{store: s, loaded: loaded, last: last, maxLog: maxLog, logs: logs, snapshots: snapshots}
 	st.Newest = snapshots[len(snapshots)-1].Zxid
-	var marked bool
-	st.own, marked = datadir.ReadStarted(s.fs, s.snapDir)
+	st.own, _ = datadir.ReadStarted(s.fs, s.snapDir)
 	st.besideLogs, st.logsMarked = datadir.ReadStarted(s.fs, s.logDir)
 	switch {
 	case s.snapDir == s.logDir:
 		st.Logs = SameLogs
-	case !marked:
+	case st.own.Count == 0:
 		st.Logs = UnknownLogs
 	case st.besideLogs.Count >= st.own.Count, st.logsWereMoved(), st.logsAreEstablished():
 		st.Logs = SameLogs
@@ -110,6 +109,9 @@ func (st *Start) Mark(z proto.Zxid) error {
 	marker := datadir.Started{Count: max(st.own.Count, st.besideLogs.Count) + 1, Last: st.last, Snapshot: previous}
 	if z != 0 && z != previous {
 		marker.Snapshot, marker.Replaces = z, previous
+	}
+	if st.own.Incomplete == st.Newest {
+		marker.Incomplete = st.Newest
 	}
 	return st.store.writeStarted(marker)
 }
@@ -184,6 +186,24 @@ func (st *Start) isShortReplay(from, to proto.Zxid) bool {
 		return nil
 	})
 	return err == nil
+}
+
+// MarkIncomplete precedes a snapshot of z whose tree may lack transactions, because the logs end before z.
+func (s *Store) MarkIncomplete(z proto.Zxid) error {
+	marker, _ := datadir.ReadStarted(s.fs, s.snapDir)
+	marker.Incomplete = z
+	return s.WithRoom(func() error { return marker.Write(s.fs, s.snapDir) })
+}
+
+// hidesLogs reports whether the newest snapshot is incomplete, and the logs that it lacked have returned.
+func (s *Store) hidesLogs(snapshots, logs []File) bool {
+	marker, _ := datadir.ReadStarted(s.fs, s.snapDir)
+	n := len(snapshots)
+	if n < 2 || snapshots[n-1].Zxid != marker.Incomplete {
+		return false
+	}
+	previous := snapshots[n-2]
+	return previous.Usable && s.logsContinue(logs, previous.Zxid) && s.logsLeadTo(logs, marker.Incomplete)
 }
 
 // renewStarted restores the marker after a repair. It raises the count, because a directory that was switched

@@ -13,9 +13,15 @@ import (
 	"paddock/internal/sys/vfs"
 )
 
-// tidy removes empty logs, padding and a torn tail. It runs only after all checks have passed.
+// tidy removes an incomplete snapshot, empty logs, padding and a torn tail. It runs only after all checks have passed.
 func (r *recovery) tidy() error {
 	s := r.store
+	if r.incomplete != "" {
+		if err := s.fs.Remove(r.incomplete); err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+		s.log.Info("removed a snapshot that was written while logs were missing", "file", r.incomplete)
+	}
 	for _, f := range r.plan.Remove {
 		if err := s.fs.Remove(f.Path); err != nil {
 			return fmt.Errorf("storage: %w", err)

@@ -34,7 +34,10 @@ func RecoverAlone(store *storage.Store, t *tree.Tree, log *slog.Logger) (storage
 	rec, err := Recover(store, t, log)
 	if err == nil && !rec.Untrusted && rec.LastZxid < rec.ContentZxid {
 		// The snapshot is ahead of the log, so the log will have a gap. The next start refuses
-		// a gap unless a snapshot covers it.
+		// a gap unless a snapshot covers it. The missing logs may only be on a disk that is not mounted yet.
+		if err := store.MarkIncomplete(rec.ContentZxid); err != nil {
+			return rec, err
+		}
 		err = Snapshot(store, t)
 	}
 	return rec, err
