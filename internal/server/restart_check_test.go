@@ -125,6 +125,41 @@ func (g *restartRig) giveOneFollowerAnotherCA() {
 	g.install(g.Leader()%3+1, other.Issue("peer"), other)
 }
 
+// upWithLine is up, but server 1 has line in place of that of server 3.
+func (g *restartRig) upWithLine(line string) {
+	current := slices.Clone(g.Members)
+	g.Members[2] = line
+	g.Start(1)
+	g.Members = current
+	g.Start(2)
+	g.Leader()
+	g.Start(3)
+	g.Leader()
+}
+
+// withQuorumPort returns a server line with another quorum port.
+func withQuorumPort(line, port string) string {
+	fields := strings.Split(line, ":")
+	fields[1] = port
+	return strings.Join(fields, ":")
+}
+
+// upWithTakenPort is up, and then has host listen on a follower's quorum port.
+func (g *restartRig) upWithTakenPort(host *testnet.Host) {
+	g.up()
+	ln, err := host.Listen("127.0.0.1:" + strings.Split(g.Members[g.Leader()%3], ":")[1])
+	g.must(err)
+	g.t.Cleanup(func() { ln.Close() })
+}
+
+func (g *restartRig) takeQuorumPort() { g.upWithTakenPort(testnet.Of(g.t).Host(9)) }
+
+func (g *restartRig) blockQuorumPort() {
+	firewall := testnet.Of(g.t).Host(9)
+	firewall.SetCut(true)
+	g.upWithTakenPort(firewall)
+}
+
 // startOther starts an unrelated ensemble with the same IDs.
 func (g *restartRig) startOther() *restartRig {
 	other := newRestartRig(g.t, "ppp", "")
@@ -161,6 +196,25 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 				g.Start(i + 1)
 			}
 			g.create(g.connect(g.Leader()), "/first")
+		}, true, "can lose 1"},
+		{"one quorum port for all", "ppp", "", func(g *restartRig) {
+			for i, line := range g.Members {
+				g.Members[i] = withQuorumPort(line, strings.Split(g.Members[0], ":")[1])
+			}
+			g.up()
+		}, true, "can lose 1"},
+		{"a voter that has just returned", "ppp", "", func(g *restartRig) {
+			g.up()
+			leader := g.Leader()
+			follower := leader%3 + 1
+			g.Stop(follower)
+			if got := g.ask(leader, "link"); !strings.HasPrefix(got, "unreachable: ") {
+				g.t.Errorf("link: %s", got)
+			}
+			g.Start(follower)
+			for g.Server(follower).Local().Admin().Ready() != nil {
+				time.Sleep(time.Millisecond)
+			}
 		}, true, "can lose 1"},
 		{"two names of one member", "ppp", "", func(g *restartRig) {
 			g.up()
@@ -200,17 +254,18 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 			g.upWithTLS()
 			g.install(1, g.ca.Issue("web", certtest.Hosts("192.0.2.1")), g.ca)
 		}, false, "will refuse its quorum certificate"},
-		{"another CA", "ppp", "", (*restartRig).giveOneFollowerAnotherCA, false, `cannot open .* \(TLS fails\)`},
+		{"another CA", "ppp", "", (*restartRig).giveOneFollowerAnotherCA, false, `cannot open .* \(TLS fails\).*certificates`},
 		{"an old address", "ppp", "", func(g *restartRig) {
-			current := slices.Clone(g.Members)
-			g.Members[2] = strings.Replace(g.Members[2], "127.0.0.1", "127.0.0.9", 1)
-			g.Start(1)
-			g.Members = current
-			g.Start(2)
-			g.Leader()
-			g.Start(3)
-			g.Leader()
-		}, false, `cannot open a new connection to server 3 \(it refuses`},
+			g.upWithLine(strings.Replace(g.Members[2], "127.0.0.1", "127.0.0.9", 1))
+		}, false, `cannot open a new connection to server 3 \(it refuses.*Check its server list`},
+		{"an old address that another ensemble has", "ppp", "", func(g *restartRig) {
+			g.upWithLine(g.startOther().Members[2])
+		}, false, `to server 3 \(a different server responds`},
+		{"a wrong quorum port", "ppp", "", func(g *restartRig) {
+			g.upWithLine(withQuorumPort(g.Members[2], fmt.Sprint(freePort(g.t))))
+		}, false, `the quorum port of server 3 \(it refuses`},
+		{"a blocked quorum port", "ppp", "", (*restartRig).blockQuorumPort, false, `quorum port .* time out`},
+		{"a quorum port in use", "ppp", "", (*restartRig).takeQuorumPort, false, `quorum port .*a different server`},
 		{"another server list", "ppp", "", func(g *restartRig) {
 			g.Start(2, 3)
 			g.Leader()
@@ -240,11 +295,33 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 			if v.Safe != tt.passes || !regexp.MustCompile(tt.names).MatchString(text) {
 				t.Errorf("the check passes: %v; want %v, and %q in:\n%s", v.Safe, tt.passes, tt.names, text)
 			}
+			if strings.Contains(text, "certificate") && g.ca == nil {
+				t.Errorf("advice on certificates without TLS:\n%s", text)
+			}
 			if v.Safe && len(v.Voters) >= 3 {
 				g.roll()
 			}
 		})
 	}
+}
+
+func TestTheRestartCheckLogsNothing(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		g := newRestartRig(t, "ppp", "")
+		g.upWithTLS()
+		warnings := func() (n int) {
+			for _, s := range g.Servers {
+				n += strings.Count(s.Log.String(), "level=WARN") + strings.Count(s.Log.String(), "level=ERROR")
+			}
+			return n
+		}
+		before := warnings()
+		g.awaitPass()
+		time.Sleep(time.Second)
+		if n := warnings() - before; n > 0 {
+			t.Errorf("the check has caused %d warnings", n)
+		}
+	})
 }
 
 // These conditions need real files.
@@ -271,12 +348,20 @@ func TestTheRestartCheckJudgesWarnings(t *testing.T) {
 }
 
 func TestHandOverRefusesIfTheElectionWouldFail(t *testing.T) {
-	for name, arrange := range map[string]func(*restartRig){"expired": (*restartRig).expire, "another CA": (*restartRig).giveOneFollowerAnotherCA} {
+	for name, tt := range map[string]struct {
+		arrange func(*restartRig)
+		names   string
+	}{
+		"expired":               {(*restartRig).expire, "TLS fails"},
+		"another CA":            {(*restartRig).giveOneFollowerAnotherCA, "TLS fails"},
+		"a blocked quorum port": {(*restartRig).blockQuorumPort, "the quorum port of"},
+		"a quorum port in use":  {(*restartRig).takeQuorumPort, "the quorum port of"},
+	} {
 		runToday(t, name, func(t *testing.T) {
 			g := newRestartRig(t, "ppp", "4lw.commands.whitelist=hand\n")
-			arrange(g)
+			tt.arrange(g)
 			leader := g.Leader()
-			if got := g.ask(leader, "hand"); !strings.HasPrefix(got, "refused: ") || !strings.Contains(got, "TLS fails") {
+			if got := g.ask(leader, "hand"); !strings.HasPrefix(got, "refused: ") || !strings.Contains(got, tt.names) {
 				t.Errorf("hand: %s", got)
 			}
 			_, err := g.Server(leader).Local().HandOverTo(t.Context(), int64(leader%3+1))

@@ -57,6 +57,9 @@ type BallotOptions struct {
 	// replaced connection goes down first. They must not block or call Ballots.
 	Up, Down func(sid int64)
 
+	// Trial, if not nil, is Links.Trial.
+	Trial func(own []quorum.Addr) (end func())
+
 	// Failed, if not nil, reports that Reset could not open the port again.
 	Failed func(err error)
 }
@@ -84,6 +87,8 @@ type Ballots struct {
 	unknown  int             // peers that no membership knows
 	era      context.Context // ends with the next Reset, or with Close
 	endEra   context.CancelFunc
+
+	lastTokens map[int64]Token // of members' connections that have ended; outlasts Reset
 }
 
 const (
@@ -98,6 +103,7 @@ func OpenBallots(ctx context.Context, opt BallotOptions) (*Ballots, error) {
 	opt.NameWait = cmp.Or(opt.NameWait, time.Minute)
 	opt.BackWithin = cmp.Or(opt.BackWithin, 5*time.Second)
 	b := &Ballots{opt: opt, port: port{shared: opt.Options, maxStrangers: electionStrangers}}
+	b.lastTokens = map[int64]Token{}
 	b.begin(opt.Own)
 	if err := b.bind(ctx, opt.Own); err != nil {
 		return nil, err

@@ -86,6 +86,9 @@ func (b *Ballots) greet(raw net.Conn, arrival uint64) error {
 		if err := answerIdentity(o, Identity{b.opt.Sid, b.opt.Token}); err != nil {
 			return err
 		}
+		if err := b.answerTrial(o); err != nil {
+			return err
+		}
 		if sid, back, err = readHello(o); err != nil {
 			return err
 		}
@@ -230,9 +233,13 @@ func (b *Ballots) tryInstall(era context.Context, sid int64, known bool, c *ball
 
 // uninstall removes p's connection.
 func (b *Ballots) uninstall(p *peer, why error) {
+	isMember := len(b.opt.Lookup(p.sid)) > 0
 	b.callbackMu.Lock()
 	defer b.callbackMu.Unlock()
 	b.mu.Lock()
+	if isMember {
+		b.lastTokens[p.sid] = p.conn.call(p.sid).From.Token
+	}
 	p.conn = nil
 	p.trouble = why
 	p.lost = p.dialing

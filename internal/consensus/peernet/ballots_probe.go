@@ -3,27 +3,122 @@
 package peernet
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"syscall"
 
 	"paddock/internal/consensus/quorum"
 )
 
-// Probe opens a new connection to m's election port at its configured address, and returns why that fails.
+// trialMark is each message of a trial (docs/protocol/election.md#testing-the-quorum-port).
+// No opening message begins with it.
+const trialMark = 0xf1
+
+// ErrQuorumPort is wrapped by an error of Probe if only the quorum port fails.
+var ErrQuorumPort = errors.New("the quorum port fails")
+
+// Probe opens new connections to both ports of m at its configured address, and returns why that fails.
 // Open connections prove nothing about the next election: they outlast certificates, addresses and firewall rules.
 // It sends no opening message, which would replace the connection in use, so it tests TLS but not SASL.
-func (b *Ballots) Probe(ctx context.Context, m quorum.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, callWithin)
-	defer cancel()
-	r := dialAny(ctx, hostPorts(m.Addrs, electionPort), func(ctx context.Context, addr string) reached {
-		raw, err := b.shared.dial(ctx, addr, 0)
-		return reached{conn: raw, host: hostOf(addr), err: err}
-	})
-	if r.err != nil {
-		return r.err
-	}
-	c, err := b.handshake(ctx, r.conn, r.host, 0, func(*opening) error { return nil })
+func (b *Ballots) Probe(ctx context.Context, m quorum.Member, leads bool) error {
+	want := b.identityOf(m.ID)
+	c, err := b.probePort(ctx, hostPorts(m.Addrs, electionPort), want)
 	if err != nil {
 		return err
 	}
-	return hangUp(c)
+	defer c.Close()
+	if want.Token == 0 { // no response has shown yet that it accepts this server's certificate
+		if err := hangUp(c); err != nil {
+			return err
+		}
+	}
+	addrs := hostPorts(m.Addrs, quorumPort)
+	switch {
+	case want.Token.offersTrial():
+		err = b.tryQuorumPort(ctx, c, addrs, want)
+	case !leads: // an Apache leader would log an error
+		err = b.dialPort(ctx, addrs).hangUp()
+		if errors.Is(err, syscall.ECONNREFUSED) { // such a follower never listens
+			return nil
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrQuorumPort, err)
+	}
+	return nil
+}
+
+// identityOf returns how sid has named itself on its current election connection, or else on its last one.
+func (b *Ballots) identityOf(sid int64) Identity {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if p := b.peers[sid]; p != nil && p.conn != nil {
+		return p.conn.call(sid).From
+	}
+	return Identity{sid, b.lastTokens[sid]}
+}
+
+func (b *Ballots) dialPort(ctx context.Context, addrs []string) reached {
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	return dialAny(ctx, addrs, func(ctx context.Context, addr string) reached {
+		raw, err := b.shared.dial(ctx, addr, 0)
+		return reached{conn: raw, host: hostOf(addr), err: err}
+	})
+}
+
+// probePort connects to want at one of addrs. A server without a token cannot say who it is.
+func (b *Ballots) probePort(ctx context.Context, addrs []string, want Identity) (net.Conn, error) {
+	r := b.dialPort(ctx, addrs)
+	if r.err != nil {
+		return nil, r.err
+	}
+	return b.handshake(ctx, r.conn, r.host, callWithin, func(o *opening) error {
+		if want.Token == 0 {
+			return nil
+		}
+		if err := askIdentity(o, want); err != nil {
+			return cmp.Or(awaitAlert(o.conn()), errStranger)
+		}
+		return nil
+	})
+}
+
+// tryQuorumPort probes want's quorum port, which it has want open by a request on c.
+func (b *Ballots) tryQuorumPort(ctx context.Context, c net.Conn, addrs []string, want Identity) error {
+	if err := exchangeMarks(c); err != nil {
+		return err
+	}
+	defer exchangeMarks(c) // the port must be closed before a transfer of leadership begins
+	probe, err := b.probePort(ctx, addrs, want)
+	return reached{conn: probe, err: err}.hangUp()
+}
+
+// exchangeMarks sends trialMark, and waits for the peer's next byte.
+func exchangeMarks(c net.Conn) error {
+	c.SetDeadline(deadline(3 * callWithin)) // longer than a probe
+	if _, err := c.Write([]byte{trialMark}); err != nil {
+		return err
+	}
+	_, err := io.ReadFull(c, make([]byte, 1))
+	return err
+}
+
+// answerTrial opens the quorum port for as long as the peer needs it, if the connection continues with that request.
+func (b *Ballots) answerTrial(o *opening) error {
+	if first, _ := o.peek(0); first != trialMark || b.opt.Trial == nil {
+		return nil
+	}
+	o.Read(make([]byte, 1)) // the byte that peek has returned
+	b.mu.Lock()
+	own := b.own
+	b.mu.Unlock()
+	end := b.opt.Trial(own)
+	defer end()
+	exchangeMarks(o) // the trial ends after an error too
+	return errOnlyAsked
 }

@@ -24,6 +24,9 @@ type Identity struct {
 // secret, and replaces neither TLS nor SASL. A server that sends none, or 0, cannot name itself.
 type Token uint64
 
+// offersTrial reports whether the server opens its quorum port on request. Releases up to 0.13.0 draw odd tokens.
+func (t Token) offersTrial() bool { return t != 0 && t%2 == 0 }
+
 const (
 	// identityMark begins the answer to a question, and the token in a request for a connection.
 	identityMark = "paddock"

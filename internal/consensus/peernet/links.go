@@ -84,6 +84,10 @@ type Links struct {
 	ctx    context.Context // ends with Shutdown
 	cancel context.CancelCauseFunc
 
+	trialMu sync.Mutex // covers the opening of the quorum port
+	trial   port       // see Trial
+	trials  int        // that have not ended
+
 	mu    sync.Mutex
 	last  zab.LinkID // the newest id
 	links map[zab.LinkID]*link
@@ -95,12 +99,16 @@ func NewLinks(opt LinkOptions) *Links {
 	opt.QueueBytes = cmp.Or(opt.QueueBytes, 64<<20)
 	opt.MasterQueueBytes = cmp.Or(opt.MasterQueueBytes, 32<<20)
 	l := &Links{opt: opt, port: port{shared: opt.Options, maxStrangers: cmp.Or(opt.Strangers, 64)}, links: map[zab.LinkID]*link{}}
+	l.trial = port{shared: opt.Options, maxStrangers: l.maxStrangers}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	return l
 }
 
 // Listen opens a leader's quorum port on the addresses own.
 func (l *Links) Listen(own []quorum.Addr) error {
+	l.trialMu.Lock()
+	defer l.trialMu.Unlock()
+	l.trial.StopListening()
 	return l.listen("quorum port", l.listenAddrs(own, quorumPort), false)
 }
 
@@ -191,7 +199,9 @@ func (l *Links) Shutdown(why string) {
 	}
 	l.mu.Unlock()
 	l.StopListening()
+	l.trial.StopListening()
 	l.wg.Wait()
+	l.trial.wg.Wait()
 }
 
 func (l *Links) link(id zab.LinkID) *link {

@@ -4,6 +4,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -33,14 +34,15 @@ func (a *Admin) restartRisks() (list []string) {
 	}
 	if a.src.TLS().QuorumSelfTest == tlsconf.WillBeRefused {
 		list = append(list, "the other members will refuse its quorum certificate. "+
-			"Renew or replace it before you restart any member, and see its log for the reason")
+			"Renew or replace it before you restart any member, and see its log for the reason. "+
+			"If a majority has bad certificates, restart all of them at once")
 	}
 	return list
 }
 
 // linkTest is a response to link. Any client may send that word, so all share one test each second.
 type linkTest struct {
-	ended    time.Time
+	began    time.Time
 	response word
 }
 
@@ -49,14 +51,18 @@ func (a *Admin) links() answer {
 	if a.src.Peer == nil {
 		return word("ok\n")
 	}
+	asked := time.Now()
 	test := <-a.lastLinkTest
 	defer func() { a.lastLinkTest <- test }()
-	if time.Since(test.ended) >= time.Second {
-		test.response = "ok\n"
-		if failures := a.src.Peer.ProbeLinks(context.Background()); len(failures) > 0 {
-			test.response = word("unreachable: " + failures.String() + "\n")
-		}
-		test.ended = time.Now()
+	next := test.began.Add(time.Second)
+	// An earlier failure does not count, because the voter may have returned since.
+	if test.began.After(asked) || test.response == "ok\n" && asked.Before(next) {
+		return test.response
+	}
+	time.Sleep(time.Until(next))
+	test = linkTest{time.Now(), "ok\n"}
+	if failures := a.src.Peer.ProbeLinks(context.Background()); len(failures) > 0 {
+		test.response = word(fmt.Sprintf("unreachable: %s\nTLS fails: %t\n", failures, failures.HasTLS()))
 	}
 	return test.response
 }

@@ -26,8 +26,8 @@ type addition struct {
 	Address string        `json:"address,omitempty"`
 }
 
-// newToken draws the token of this run of the server, which is never 0.
-func newToken() peernet.Token { return peernet.Token(rand.Uint64() | 1) }
+// newToken draws the token of this run of the server, which is even, and never 0.
+func newToken() peernet.Token { return peernet.Token(rand.Uint64()<<2 | 2) }
 
 // encodeVote returns the body of an election message.
 func encodeVote(v zab.Vote) []byte {

@@ -4,6 +4,7 @@ package ensemble
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"sync"
 
 	"paddock/internal/consensus/peernet"
+	"paddock/internal/consensus/quorum"
 	"paddock/proto"
 )
 
@@ -21,12 +23,21 @@ type LinkFailures map[int64]error
 func (f LinkFailures) String() string {
 	var list []string
 	for _, sid := range slices.Sorted(maps.Keys(f)) {
-		list = append(list, fmt.Sprintf("server %d (%s)", sid, peernet.Summary(f[sid])))
+		name := fmt.Sprint("server ", sid)
+		if errors.Is(f[sid], peernet.ErrQuorumPort) {
+			name = "the quorum port of " + name
+		}
+		list = append(list, fmt.Sprintf("%s (%s)", name, peernet.Summary(f[sid])))
 	}
 	return strings.Join(list, ", ")
 }
 
-// ProbeLinks tests a new connection to each other voter, as an election needs it. An observer tests none.
+// HasTLS reports whether TLS is among the causes.
+func (f LinkFailures) HasTLS() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(f)), peernet.IsSecurityError)
+}
+
+// ProbeLinks tests new connections to each other voter, as an election needs them. An observer tests none.
 func (d *Driver) ProbeLinks(ctx context.Context) LinkFailures {
 	members := d.view.membership()
 	failures := LinkFailures{}
@@ -34,10 +45,11 @@ func (d *Driver) ProbeLinks(ctx context.Context) LinkFailures {
 		return failures
 	}
 	errs := make([]error, len(members.Members))
+	leader := d.Health().Leader
 	var wg sync.WaitGroup
 	for i, m := range members.Members {
 		if m.ID != d.opt.Sid && !m.Observer {
-			wg.Go(func() { errs[i] = d.ballots.Probe(ctx, m) })
+			wg.Go(func() { errs[i] = d.ballots.Probe(ctx, m, m.ID == leader) })
 		}
 	}
 	wg.Wait()
@@ -50,7 +62,8 @@ func (d *Driver) ProbeLinks(ctx context.Context) LinkFailures {
 }
 
 // checkElection returns an error if a leader would give up working connections for ones that fail. One follower that
-// is out of reach may have just stopped, and the others can do without it. One that refuses TLS may win the election.
+// is out of reach may have just stopped, and the others can do without it. One that runs, but fails TLS or has
+// no working quorum port, may win the election.
 func (d *Driver) checkElection(ctx context.Context) error {
 	if d.view.current().Role != proto.Leading {
 		return nil // transfer has the reason
@@ -59,10 +72,18 @@ func (d *Driver) checkElection(ctx context.Context) error {
 	members, synced := d.view.membership(), d.view.synced(d.opt.Sid)
 	maps.DeleteFunc(failures, func(sid int64, _ error) bool { return !synced(sid) })
 	works := func(sid int64) bool { return synced(sid) && failures[sid] == nil }
-	refusesTLS := slices.ContainsFunc(slices.Collect(maps.Values(failures)), peernet.IsSecurityError)
-	if len(failures) > 0 && (refusesTLS || !members.Quorum(works)) {
+	cannotLead := errors.Is(errors.Join(slices.Collect(maps.Values(failures))...), peernet.ErrQuorumPort)
+	if len(failures) > 0 && (cannotLead || failures.HasTLS() || !members.Quorum(works)) {
 		return fmt.Errorf("%w: the election would fail, because this server cannot open a new connection to %s",
 			ErrNotHanded, failures)
 	}
 	return nil
+}
+
+// sharesQuorumPort reports whether another member has own's quorum address. That works, because only a leader listens.
+func sharesQuorumPort(own quorum.Member, members *quorum.Config) bool {
+	return slices.ContainsFunc(members.Members, func(m quorum.Member) bool {
+		a, b := m.Addrs[0], own.Addrs[0]
+		return m.ID != own.ID && a.QuorumPort == b.QuorumPort && quorum.SameHost(a.Host, b.Host)
+	})
 }

@@ -22,6 +22,9 @@ func (n *node) openPorts(ctx context.Context) error {
 		return err
 	}
 	token := newToken()
+	if sharesQuorumPort(own, n.view.membership()) {
+		token++ // an odd token offers no trial of that port
+	}
 	l := n.opt.Links
 	l.Self = peernet.Identity{Sid: n.opt.Sid, Token: token}
 	l.Call = func(sid int64) peernet.Call { return n.ballots.Call(sid) }
@@ -34,6 +37,7 @@ func (n *node) openPorts(ctx context.Context) error {
 	b.Gone = n.isGone
 	b.Received, b.Down, b.Failed, b.Hosts = n.notified, n.lost, n.fail, n.hosts
 	b.Token = token
+	b.Trial = n.links.Trial
 	b.Sign = sign
 	b.CallerOf = callerOf
 	b.Up = func(sid int64) { n.events.put(zab.Reachable{Sid: sid, Up: true}) }

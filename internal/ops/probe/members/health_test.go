@@ -114,6 +114,49 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestRepeatedSurveysSpareApacheMembers(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hasApache, restarts bool
+		response            string
+		want                int32 // tests by server 1 in three surveys
+	}{
+		"only paddock":   {false, false, "ok\n", 3},
+		"Apache":         {true, false, "ok\n", 1},
+		"after restarts": {true, true, "ok\n", 3},
+		"after failures": {true, false, "unreachable: server 2 (it refuses connections)\n", 3},
+	} {
+		var tests, started atomic.Int32
+		c := client(func(addr, word string) string {
+			id := int(addr[0]-'a') + 1
+			switch {
+			case id == 2 && tt.hasApache:
+				return apache{id, "leader", "a:7:8 b:7:8"}.respond(word)
+			case word == "redy":
+				return "ready\n"
+			case word == "srvr":
+				return "Zookeeper version: 3.9.5-paddock-1\nZxid: 0x1\nMode: follower\n"
+			case word == "lnge":
+				return fmt.Sprintf("Server: %d\nStarted: %d\nMembers: server.1=participant server.2=participant\n",
+					id, started.Load())
+			case word == "link" && id == 1:
+				tests.Add(1)
+				return tt.response
+			}
+			return apache{id, "follower", "a:7:8 b:7:8"}.respond(word)
+		})
+		var s Survey
+		for range 3 {
+			s = TakeSurvey(t.Context(), c, []string{"a:1", "b:1"}, s)
+			if tt.restarts {
+				started.Add(1)
+			}
+		}
+		if tests.Load() != tt.want {
+			t.Errorf("%s: %d tests, want %d", name, tests.Load(), tt.want)
+		}
+	}
+}
+
 func TestOnlyAnInferredAddressIsDoubted(t *testing.T) {
 	for lines, inferred := range map[string]bool{"a:7:8 b:7:8": true, "a:7:8;1 b:7:8;1": false} {
 		servers := map[string]apache{"a:1": {1, "leader", lines}}

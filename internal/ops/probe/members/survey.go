@@ -5,6 +5,7 @@ package members
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"paddock/internal/consensus/quorum"
@@ -22,9 +23,12 @@ type statement struct {
 	words.Lineage                // zero for Apache ZooKeeper
 	config        *quorum.Config // its own membership, or nil
 	risk          string         // why a restart is unsafe, beside the reasons in Warning
+	linksPassed   bool
 }
 
 // TakeSurvey asks the servers at addrs, and opens no session. If none lists the members, it keeps those of last.
+// Apache ZooKeeper logs a stack trace for each test of a link. So while a voter may be Apache's, a server that
+// has passed that test in last is not asked again until it restarts.
 func TakeSurvey(ctx context.Context, c words.Client, addrs []string, last Survey) Survey {
 	rows, configs := make([]words.Status, len(addrs)), make([]*quorum.Config, len(addrs))
 	words.InParallel(len(addrs), func(i int) {
@@ -33,7 +37,11 @@ func TakeSurvey(ctx context.Context, c words.Client, addrs []string, last Survey
 			_, configs[i], _ = askConf(ctx, c, addrs[i]) // after an error, lnge may still list the members
 		}
 	})
-	s := survey(ctx, c, rows, configs)
+	earlier := last.statements
+	if last.hasOnlyPaddockVoters() {
+		earlier = nil
+	}
+	s := survey(ctx, c, rows, configs, earlier)
 	if slices.ContainsFunc(configs, listsMembers) {
 		s.config = configs[mostCommon(configs)]
 	} else if !slices.ContainsFunc(rows, isStandalone) {
@@ -42,8 +50,19 @@ func TakeSurvey(ctx context.Context, c words.Client, addrs []string, last Survey
 	return s
 }
 
+func (s Survey) hasOnlyPaddockVoters() bool {
+	ids := map[string]bool{}
+	for _, st := range s.statements {
+		ids[st.Server] = true
+	}
+	isOther := func(id int64) bool { return !ids[fmt.Sprint(id)] }
+	return s.config != nil && !slices.ContainsFunc(s.config.Voters(), isOther)
+}
+
 // survey asks the servers that respond. configs has each row's own membership, and it fills in those that are nil.
-func survey(ctx context.Context, c words.Client, rows []words.Status, configs []*quorum.Config) Survey {
+func survey(
+	ctx context.Context, c words.Client, rows []words.Status, configs []*quorum.Config, earlier map[string]statement,
+) Survey {
 	all := make([]statement, len(rows))
 	// A member that is down fails the check by itself, and would put a warning on all the others.
 	testLinks := !slices.ContainsFunc(rows, func(s words.Status) bool { return s.State == words.Down })
@@ -62,8 +81,11 @@ func survey(ctx context.Context, c words.Client, rows []words.Status, configs []
 		}
 		outline, _ := quorum.ParseOutline(st.Members) // after an error, its membership stays unknown
 		configs[i] = cmp.Or(configs[i], outline)
-		if testLinks {
+		was := earlier[rows[i].Addr]
+		st.linksPassed = was.linksPassed && was.Started == st.Started
+		if testLinks && !st.linksPassed {
 			st.risk = linkWarning(ctx, c, rows[i].Addr)
+			st.linksPassed = st.risk == ""
 		}
 	})
 	s := Survey{statements: map[string]statement{}}
@@ -75,13 +97,16 @@ func survey(ctx context.Context, c words.Client, rows []words.Status, configs []
 }
 
 func linkWarning(ctx context.Context, c words.Client, addr string) string {
-	voters, err := c.Unreachable(ctx, addr)
+	voters, byTLS, err := c.Unreachable(ctx, addr)
+	advice := "Check its server list, the firewall, and that no other process has the port"
+	if byTLS {
+		advice = "Check the quorum certificates. If a majority has bad ones, restart all of them at once"
+	}
 	switch {
 	case err != nil:
 		return "its connections to the other voters could not be tested: " + err.Error()
 	case voters != "":
-		return "it cannot open a new connection to " + voters + ", so the next election may fail. " +
-			"Check its server list, the firewall and the quorum certificates"
+		return "it cannot open a new connection to " + voters + ", so the next election may fail. " + advice
 	}
 	return ""
 }

@@ -22,8 +22,7 @@ const (
 
 // UnsafeAdvice says what to do about the rows that are Unsafe.
 const UnsafeAdvice = "a restart is not safe: first fix the cause of each warning. If a member needs a restart to " +
-	"load the fix, restart only that member, followers first, and wait for paddock status without --ensemble. " +
-	"If a majority has bad certificates, restart all of them at once"
+	"load the fix, restart only that member, followers first, and wait for paddock status without --ensemble"
 
 // A Verdict is the health of an ensemble. Every tool takes it from Survey.Judge.
 type Verdict struct {

@@ -32,11 +32,12 @@ type Lineage struct {
 }
 
 // Unreachable sends link, and returns the voters to which the server cannot open a new connection, or "".
-func (c Client) Unreachable(ctx context.Context, addr string) (string, error) {
-	const testTime = 3 * time.Second // the server waits for two
+func (c Client) Unreachable(ctx context.Context, addr string) (voters string, byTLS bool, err error) {
+	const testTime = 7 * time.Second // for a test in progress and the next one
 	c.Timeout += testTime
 	text, err := c.Ask(ctx, addr, "link")
-	return Pairs(text, "\n", ": ")["unreachable"], err
+	f := Pairs(text, "\n", ": ")
+	return f["unreachable"], f["TLS fails"] == "true", err
 }
 
 // Lineage sends lnge. After an error, the result is zero.

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peernet
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"paddock/internal/test/testnet"
+)
+
+func TestProbeOfServersThatOfferNoTrial(t *testing.T) {
+	for name, tt := range map[string]struct {
+		token          Token
+		blocked, leads bool
+		want           error
+	}{
+		"an Apache follower":        {0, false, false, nil},
+		"a blocked Apache follower": {0, true, false, ErrQuorumPort},
+		"an Apache leader":          {0, true, true, nil},
+		"an old follower":           {23, false, false, nil},
+		"a blocked old follower":    {23, true, false, ErrQuorumPort},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			dir := newDirectory()
+			low, high := callerRig(t, dir, 1, "127.0.0.1", 11), callerRig(t, dir, 2, "127.0.0.1", tt.token)
+			high.Send(1, []byte(fmt.Sprint(tt.token)))
+			low.got(2, fmt.Sprint(tt.token))
+			m := movedTo("127.0.0.1", dir.lookup(2)[0])
+			m.Addrs[0].QuorumPort = testnet.Of(t).Port()
+			if tt.blocked {
+				firewall := testnet.Of(t).Host(9)
+				firewall.SetCut(true)
+				defer firewall.Close()
+				if _, err := firewall.Listen(hostPort("127.0.0.1", m.Addrs[0].QuorumPort)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := low.Probe(t.Context(), m, tt.leads); !errors.Is(err, tt.want) {
+				t.Errorf("got %v, want %v", err, tt.want)
+			}
+			if got := low.about(2); got != "[up]" {
+				t.Errorf("the election connection: %s", got)
+			}
+		})
+	}
+}
+
+// A change of members drops the election connections, and followers have no reason to reopen them.
+func TestProbeKnowsATokenAfterReset(t *testing.T) {
+	inBubble(t, "a stranger", func(t *testing.T) {
+		dir, other := newDirectory(), newDirectory()
+		low, high := callerRig(t, dir, 1, "127.0.0.1", 11), callerRig(t, dir, 2, "127.0.0.1", 23)
+		callerRig(t, other, 2, "127.0.0.1", 25)
+		high.Send(1, []byte("23"))
+		low.got(2, "23")
+		low.Reset(low.opt.Own)
+		low.event("down", 2, 1)
+		if err := low.Probe(t.Context(), other.lookup(2)[0], true); !errors.Is(err, errStranger) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
