@@ -55,7 +55,7 @@ func (s *service) serve(c *conn) {
 		if disconnected(err) && !c.closing.Load() && !c.client.Gone() {
 			s.opt.Pipeline.Meters().Clients.Dropped.Add(1)
 		}
-		if !disconnected(err) {
+		if c.reason() != "" || !disconnected(err) {
 			c.client.RecordRejection()
 		}
 		c.inputEnded(err)
