@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 
@@ -86,7 +87,7 @@ func diffCommand() *cobra.Command {
 		Example: "  paddock diff 1h now /config --from /etc/zookeeper/zoo.cfg --data",
 		Args: func(cmd *cobra.Command, args []string) error {
 			err := pastArgs(&opt, 2, &opt.Since, &opt.Until)(cmd, args)
-			if err != nil && len(args) > 0 && new(past.Moment).Set(args[0]) != nil {
+			if err != nil && len(args) > 0 && filepath.Ext(args[0]) != "" && new(past.Moment).Set(args[0]) != nil {
 				return fmt.Errorf("%w\nTo compare a file with a running server, write: paddock cli diff FILE", err)
 			}
 			return err
