@@ -32,9 +32,9 @@ func (r *run) checkLifetime(m *moment) {
 			r.trace("late-write", id)
 		}
 	case m.txn.Type == proto.OpCloseSession:
-		r.lapsed[id] = r.lapsed[id] || r.ended[id] == 0 && m.txn.Cxid == 0
+		r.lapsed[id] = r.lapsed[id] || r.ended[id] == 0 && !closedByClient(&m.txn)
 		r.ended[id] = m.zxid
-		if m.txn.Cxid == 0 && m.state != m.prev.state {
+		if !closedByClient(&m.txn) && m.state != m.prev.state {
 			r.trace("ephemerals-expired", id)
 		}
 	case r.ended[id] != 0:
@@ -72,12 +72,14 @@ func (v *service) hearWaiting() {
 	}
 }
 
+func closedByClient(t *proto.Txn) bool { return t.Cxid != 0 && t.Cxid != proto.XidEnded }
+
 // checkEnd checks a proposed closeSession. A leader expires a session only after it has
 // led for a whole timeout without any sign of the client.
 func (v *service) checkEnd(t *proto.Txn) {
 	r := v.s.r
 	r.ending[t.Session] = true
-	if t.Cxid != 0 || v.doomed[t.Session] || v.s.gone || r.predatesLoss(t.Session, v.applied) {
+	if closedByClient(t) || v.doomed[t.Session] || v.s.gone || r.predatesLoss(t.Session, v.applied) {
 		return
 	}
 	v.hearWaiting()

@@ -63,8 +63,8 @@ func (r *run) checkOrder() map[int32]*moment {
 	executed := map[int64]int32{} // the newest request of each session
 	for _, m := range r.chain[1:] {
 		xid := m.txn.Cxid
-		if xid == 0 {
-			continue // a createSession or an expiry
+		if xid == 0 || xid == proto.XidEnded {
+			continue // a createSession, or the end of a session that its client has not asked for
 		}
 		q := r.requests[xid-1]
 		if was, ok := logged[xid]; ok {
