@@ -68,7 +68,8 @@ func TestExpiryTellsAPausedClientFromACutNetwork(t *testing.T) {
 			switch fault {
 			case "full buffer": // the kernel then probes at growing intervals
 				c.must(only.SetReadBuffer(4096))
-				_, err = only.TCPConn.Write([]byte("\x00\x00\x00\x13\x00\x00\x00\x09\x00\x00\x00\x04\x00\x00\x00\x06/large\x00"))
+				const getData = "\x00\x00\x00\x13\x00\x00\x00\x09\x00\x00\x00\x04\x00\x00\x00\x06/large\x00"
+				_, err = only.TCPConn.Write([]byte(getData))
 				c.must(err)
 			case "cut":
 				c.must(dropAllPackets(only.TCPConn))

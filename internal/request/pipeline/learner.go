@@ -157,7 +157,7 @@ func (l *learner) expire(nowMs int64) {
 			p.asLearner(func(current *learner) {
 				if current == l && c.session.Deadline() < nowMs {
 					c.recordIfTimedOut(c.session)
-					c.session.SetContact(c.openContact()) // the leader's closeSession may come after the socket has closed
+					c.session.SetContact(c.openContact()) // the closeSession may come after the socket has closed
 					c.drop("it was unresponsive for longer than its session's timeout")
 				}
 			})
