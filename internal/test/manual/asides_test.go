@@ -156,7 +156,7 @@ func bringForwardFromWipedServer(d *drill) {
 		"zk1,zk2,zk3$ mv -T /var/lib/paddock/version-2 /var/lib/paddock/old")
 	d.follow("Restore the cluster from a backup")
 	d.do("zk1$ paddock restore --path /config --from /var/lib/paddock/old --server localhost:2181\n" +
-		"…\n2 created, …\n" + checkConfig)
+		"…\n2 created, …\n" + takeBack + checkConfig)
 }
 
 // handOverBeforeRestore relies on the election: of two members with the same data, the higher id wins.
