@@ -34,14 +34,21 @@ export const tests = {
     await Promise.all([other, server].map((program) => program.stop()));
   },
 
-  async 'the ACL panel says if it cannot see acl.subtrees'(tab, { kind }) {
+  async 'the ACL panel knows acl.subtrees without conf, and says if it cannot see it'(tab, { kind }) {
     if (kind === 'apache') return;
     const server = await standalone('paddock', 'acl.subtrees=/*');
     await put(server.address, { '/shop/orders': '42' });
     const other = await startConsole(await freePort(), '--server', server.address);
     await tab.open(other.link);
     await tab.visit('tree/shop/orders');
+    await tab.shows(tab.card('ACL'), 'world:anyone', 'Also limited by the ACL of /shop');
+    await tab.page.route('**/api/v1/znode?*', async (route) => { // as with a server up to 0.13.0
+      const znode = /** @type {object} */ (await (await route.fetch()).json());
+      await route.fulfill({ json: { ...znode, listedAncestor: undefined, subtreesUnknown: true } });
+    });
+    await tab.visit('tree/shop');
     await tab.shows(tab.card('ACL'), 'world:anyone', 'The console cannot tell');
+    await tab.page.unrouteAll({ behavior: 'wait' });
     await tab.glance('listed-unknown');
     await tab.page.goto('about:blank');
     await Promise.all([other, server].map((program) => program.stop()));
