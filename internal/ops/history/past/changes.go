@@ -64,6 +64,11 @@ type Query struct {
 
 	SessionEnded func(id int64) // if not nil, it is told of each session that ends, in or out of the range
 
+	// Wants, if not nil, lets Changes leave out a transaction if it refuses all changes of it. That saves decoding it.
+	// Skipped then gets its Point instead, unless it follows the range.
+	Wants   func(change.Glimpse) bool
+	Skipped func(Point)
+
 	// Contiguous keeps the changes that are dated before Since, but follow its first transaction because the clock
 	// was set back. A caller that tracks state needs them.
 	Contiguous bool
@@ -107,7 +112,7 @@ func (f *Files) Changes(ctx context.Context, q Query, each func(Change) error, g
 	}
 	s := &search{Query: q, start: start, reader: changeReader{listing: l}, each: each, gap: gap, opened: map[int64]time.Time{}}
 	s.beforeStart, s.byEnd = f.Includer(ctx, s.start), f.Includer(ctx, q.Until)
-	if err := l.walk(s.start, s.step); err != nil && !(s.ended && errors.As(err, new(*manifest.Flaw))) {
+	if err := l.skim(s.start, s.sieve(), s.step); err != nil && !(s.ended && errors.As(err, new(*manifest.Flaw))) {
 		return l.withRanges(err)
 	}
 	if err := l.warnOfFlaws(ctx); err != nil {
@@ -167,6 +172,33 @@ func (s *search) step(st step) error {
 		return errStop
 	}
 	return s.report(st, changes)
+}
+
+// sieve returns nil if s needs every transaction.
+func (s *search) sieve() *sieve {
+	switch {
+	case s.Wants != nil:
+		return &sieve{s.Wants, s.passes}
+	case tree.Contains(s.Path, "/"):
+		return nil
+	}
+	return &sieve{func(g change.Glimpse) bool { return tree.Contains(s.Path, g.Path) }, s.passes}
+}
+
+// passes takes the place of step for a transaction without a wanted change, unless step would change the state of s.
+func (s *search) passes(p Point) bool {
+	switch {
+	case !s.begun || s.missing != nil:
+		return false
+	case s.ended:
+		return s.Until.kind == byTime && !s.Until.Includes(p) && !s.Until.Incomparable(p.Time)
+	case !s.Until.IsAfter(p):
+		return false
+	}
+	if s.Skipped != nil {
+		s.Skipped(p)
+	}
+	return true
 }
 
 // beginsAt reports whether the range begins with the state after st, as a message names it. The gap

@@ -13,8 +13,11 @@ import (
 	"paddock/proto"
 )
 
+// firstBytes is more than the logs of a few quiet restarts.
+const firstBytes = 64 << 10
+
 // RecentStarts returns ever earlier values for q.Since, for a caller that wants the last changes of q.
-// The first start covers two logs, and each later one four times as many. Together, the later ones cost at most
+// The first start covers firstBytes or more, and each later one four times as much. Together, the later ones cost at most
 // a third of a full read.
 func (f *Files) RecentStarts(ctx context.Context, q Query) (starts []Moment) {
 	l, err := f.listFrom(ctx, q.Until)
@@ -26,8 +29,18 @@ func (f *Files) RecentStarts(ctx context.Context, q Query) (starts []Moment) {
 		logs = l.logsFrom(q.Since)
 	}
 	end := len(logs) - len(l.logsFrom(q.Until)) + 1
-	for n := 2; n < end && (n == 2 || 4*n <= end); n *= 4 {
-		starts = append(starts, AtZxid(logs[end-n].Zxid+1)) // the first transaction would need the log before
+	var total, covered int64
+	whole := logs[:max(end-1, 0)] // most of the last log may be padding, or lie after q.Until
+	for _, log := range whole {
+		total += log.Size
+	}
+	next := int64(firstBytes)
+	for i := len(whole) - 1; i > 0; i-- {
+		covered += logs[i].Size
+		if covered >= next && (starts == nil || 4*covered <= total) {
+			starts = append(starts, AtZxid(logs[i].Zxid+1)) // the first transaction would need the log before
+			next = 4 * covered
+		}
 	}
 	return starts
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/memlimit"
@@ -30,6 +31,7 @@ var errStop = errors.New("no more steps are needed")
 type walker struct {
 	*listing
 	each    func(step) error
+	sieve   *sieve // may be nil
 	at      Point
 	ahead   []storage.File // snapshots that it has not passed
 	skipped bool           // it has left out the first logs
@@ -47,7 +49,18 @@ type walker struct {
 // walk calls each for the steps from the zero Point on. It skips the logs that end before
 // start, which shows as a gap before start.
 func (l *listing) walk(start Moment, each func(step) error) error {
-	w := &walker{listing: l, each: each, ahead: l.snapshots}
+	return l.skim(start, nil, each)
+}
+
+// A sieve lets a walk skip transactions without decoding them.
+type sieve struct {
+	wants  func(change.Glimpse) bool
+	passes func(Point) bool // is asked last, about one without a wanted change; true skips it
+}
+
+// skim is like walk, but has no step for a transaction that s skips.
+func (l *listing) skim(start Moment, s *sieve, each func(step) error) error {
+	w := &walker{listing: l, each: each, sieve: s, ahead: l.snapshots}
 	err := w.run(w.skipLogs(start))
 	if err == errStop {
 		err = nil
@@ -97,6 +110,9 @@ func (w *walker) readLog(path string) error {
 		if e.Zxid <= w.at.Zxid { // Apache's 3.8 can log transactions twice
 			return nil
 		}
+		if w.skips(e) {
+			return nil
+		}
 		if t, err = e.Txn(); err != nil {
 			return &storage.CorruptError{File: path, Offset: e.Offset, What: "transaction " + e.Zxid.String(), Err: err}
 		}
@@ -111,6 +127,26 @@ func (w *walker) readLog(path string) error {
 		return w.ctx.Err()
 	}
 	return err
+}
+
+// skips moves past e without a step, if the sieve lets it and e directly follows w.at, with no snapshot, election or
+// damage to look at in between.
+func (w *walker) skips(e storage.Entry) bool {
+	follows := e.Zxid == w.at.Zxid+1 && w.at.logged && !w.newLog && !w.unsure
+	intact := w.damaged == nil && len(w.checked.Flaws) == 0
+	if w.sieve == nil || !follows || !intact || len(w.ahead) > 0 && w.ahead[0].Zxid < e.Zxid {
+		return false
+	}
+	var t proto.Txn
+	if !change.Skim(&t, e.Payload, w.at.hasDigest, w.sieve.wants) {
+		return false
+	}
+	p := pointOf(&t)
+	if !w.sieve.passes(p) {
+		return false
+	}
+	w.at = p
+	return true
 }
 
 // continuesWith reports whether t directly follows w.at. Zxids do not show where an epoch has

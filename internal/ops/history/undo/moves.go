@@ -42,6 +42,12 @@ func (m moves) findEphemerals(v tree.View) {
 	}
 }
 
+// needs reports whether noteOutside would do anything with a change in the range.
+func (m moves) needs(g change.Glimpse) bool {
+	_, known := m.makers[g.Path]
+	return known || g.Op == change.Create || g.Op == change.Delete
+}
+
 // noteOutside takes a change outside root, in the range or after it.
 func (m moves) noteOutside(c past.Change, root string, inRange bool) {
 	maker, known := m.makers[c.Path]

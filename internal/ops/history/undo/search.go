@@ -112,6 +112,18 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 	}
 	byEnd := s.files.Includer(ctx, s.query.Until)
 	var ambiguous error
+	// place reports whether p is in the range, whose zxids it notes.
+	place := func(p past.Point) bool {
+		inRange := s.query.HasPoint(p)
+		if s.query.Until.Incomparable(p.Time) {
+			inRange, ambiguous = byEnd(p)
+		}
+		if inRange {
+			s.rangeFirst, s.rangeLast = cmp.Or(s.rangeFirst, p.Zxid), p.Zxid
+		}
+		return inRange
+	}
+	s.onSkipped = func(p past.Point) { place(p) }
 	err := s.run(ctx, func(c past.Change, z *znode) {
 		if s.gap != nil {
 			if c.Op == change.Delete && !byServer(c) && s.records[c.Path] != nil {
@@ -119,11 +131,7 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 			}
 			return
 		}
-		inRange := s.query.HasPoint(c.Point)
-		if s.query.Until.Incomparable(c.Point.Time) {
-			inRange, ambiguous = byEnd(c.Point)
-		}
-		s.visit(c, z, inRange)
+		s.visit(c, z, place(c.Point))
 	})
 	return cmp.Or(err, ambiguous)
 }
@@ -144,9 +152,6 @@ func byServer(c past.Change) bool {
 }
 
 func (s *search) visit(c past.Change, z *znode, inRange bool) {
-	if inRange {
-		s.rangeFirst, s.rangeLast = cmp.Or(s.rangeFirst, c.Zxid), c.Zxid
-	}
 	if z == nil || !tree.Contains(s.root, c.Path) {
 		if path.Base(c.Path) != subtree.ScratchName {
 			s.multis.note(&s.multis.outside, c.Zxid)

@@ -117,6 +117,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	s.system, s.onACL = kinds.ACLs, noteACL
 	if kinds.Creates {
 		s.onBegin = s.moves.findEphemerals
+		s.alsoWants = func(g change.Glimpse) bool { return s.moves.needs(g) || !q.Until.IsLatest() }
 	}
 	if err := s.read(ctx); err != nil {
 		return nil, err

@@ -55,14 +55,39 @@ func (r *Reader) List(ctx context.Context, q past.Query, filter Filter, limits L
 func (r *Reader) listRecent(ctx context.Context, q past.Query, filter Filter, limits Limits) (*Page, error) {
 	warnings := len(r.Warnings)
 	for _, since := range r.files.RecentStarts(ctx, q) {
-		page, err := r.list(ctx, q, since, filter, limits)
-		if err == nil && page.Older != 0 {
-			return page, nil
+		if r.mayFill(ctx, q, since, filter, limits) {
+			page, err := r.list(ctx, q, since, filter, limits)
+			if err == nil && page.Older != 0 {
+				return page, nil
+			}
 		}
 		r.Warnings = r.Warnings[:warnings]
 		r.files.ForgetWarnings()
 	}
 	return r.list(ctx, q, q.Since, filter, limits)
+}
+
+var errEnough = errors.New("the logs have more changes than a page")
+
+// mayFill reports whether the logs from since on exceed a page, if the session may read all of them. Unlike list,
+// it loads no ACLs, which can cost more than reading those logs.
+func (r *Reader) mayFill(ctx context.Context, q past.Query, since past.Moment, filter Filter, limits Limits) bool {
+	q.Path, q.Since = r.abs(q.Path), since
+	var last proto.Zxid
+	err := r.files.Changes(ctx, q, func(c past.Change) error {
+		if !filter.hasChange(c.Op, r.rel(c.Path)) {
+			return nil
+		}
+		if limits.Changes <= 0 || limits.Transactions <= 0 {
+			return errEnough
+		}
+		limits.Changes--
+		if c.Zxid != last {
+			limits.Transactions, last = limits.Transactions-1, c.Zxid
+		}
+		return nil
+	}, func(past.Gap) error { return nil })
+	return errors.Is(err, errEnough)
 }
 
 // list is List for the logs from since on.

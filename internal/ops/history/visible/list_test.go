@@ -79,7 +79,7 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 		create(t, s.ann, "/busy", "")
 		all := s.set("/busy", 2000)
 		check := func(what string) {
-			if n := s.read.Load(); n > 2000*5000/4 {
+			if n := s.read.Load(); n > 2000*5000/3 {
 				t.Errorf("%s has read %d bytes", what, n)
 			}
 		}
@@ -99,6 +99,24 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 		_, err = s.reader().RestoreValue(t.Context(), "/busy", past.AtZxid(all[100]))
 		must(t, err)
 		check("a value")
+	})
+}
+
+func TestPagesWidenByBytes(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newAgedSite(t)
+		create(t, s.ann, "/busy", "")
+		create(t, s.ann, "/idle", "")
+		all := s.set("/busy", 1000)
+		for range 200 { // many logs with almost nothing, as after quiet restarts
+			_, err := s.ann.Set(t.Context(), "/idle", nil, zk.AnyVersion)
+			must(t, err)
+			synctest.Wait()
+		}
+		got, _ := s.page("/busy", past.Moment{})
+		if n := s.read.Load(); !slices.Equal(got, all[990:]) || n > 1000*5000/2 {
+			t.Errorf("the page has %v, after %d bytes", got, n)
+		}
 	})
 }
 
