@@ -35,6 +35,8 @@ func TestProblem(t *testing.T) {
 		{"a control character", "a", "", yml, edit("shop", "\a"), "Line 3 has ‘\a’ (U+0007) in column 9"},
 		{"the second document", "a", "", yml, yml + "---\na: [\n", "not valid YAML"},
 		{"documents, tags and aliases", "a", "", yml, yml + "---\nserver: &x !rule {a: 1}\nb:\n  <<: *x\n", ""},
+		{"the directive of YAML 1.2", "a", "", yml, "%YAML 1.2\n---\n" + yml, ""},
+		{"a mistake after it", "a", "", yml, "%YAML 1.2\n---\n" + edit("  name", "\tname"), "Line 5 has a tab"},
 		{"YAML with odd keys", "a", "", "a b: 1\nc d: 2", "a b: 1\n\tc d: 2", "not valid YAML"},
 		{"YAML by its name", "a.yml", "", "a: 1", "a: [1", "not valid YAML"},
 

@@ -163,7 +163,7 @@ func repeatedAttribute(element xml.StartElement) string {
 
 // flawOfYAML reads nodes and no values. So it expands no alias, and accepts the tags of any program.
 func flawOfYAML(text string) *flaw {
-	loader, err := yaml.NewLoader(strings.NewReader(text))
+	loader, err := yaml.NewLoader(strings.NewReader(asYAML11(text)))
 	for err == nil {
 		var document yaml.Node
 		err = loader.Load(&document)
@@ -191,6 +191,11 @@ func flawOfYAML(text string) *flaw {
 	return &flaw{offsetOf(text, at.Line, at.Column), reason}
 }
 
+var yaml12 = regexp.MustCompile(`(?m)^(%YAML[ \t]+1\.)2\b`)
+
+// asYAML11 replaces the directive %YAML 1.2, which the parser rejects. Offsets stay the same.
+func asYAML11(text string) string { return yaml12.ReplaceAllString(text, "${1}1") }
+
 // repeatedKey returns a key that its mapping has twice. Some programs refuse that, and others drop a value.
 func repeatedKey(n *yaml.Node) *yaml.Node {
 	seen := map[[2]string]bool{}
@@ -213,7 +218,7 @@ func repeatedKey(n *yaml.Node) *yaml.Node {
 // isYAMLCollection tells YAML from prose, which is a valid scalar.
 func isYAMLCollection(text string) bool {
 	var document yaml.Node
-	err := yaml.Unmarshal([]byte(text), &document)
+	err := yaml.Unmarshal([]byte(asYAML11(text)), &document)
 	return err == nil && len(document.Content) > 0 && len(document.Content[0].Content) > 0
 }
 

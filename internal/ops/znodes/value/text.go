@@ -93,10 +93,19 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 }
 
 // edits compares lines first and then their characters, because each comparison gives up on many differences.
+// Lines that are changed in place are compared one by one, so each keeps its line end.
 func edits(before, after string) (all []udiff.Edit) {
 	for _, lines := range udiff.Lines(before, after) {
-		for _, e := range udiff.Strings(before[lines.Start:lines.End], lines.New) {
-			all = append(all, udiff.Edit{Start: lines.Start + e.Start, End: lines.Start + e.End, New: e.New})
+		old, start := before[lines.Start:lines.End], lines.Start
+		olds, news := strings.SplitAfter(old, "\n"), strings.SplitAfter(lines.New, "\n")
+		if len(olds) != len(news) {
+			olds, news = []string{old}, []string{lines.New}
+		}
+		for i := range olds {
+			for _, e := range udiff.Strings(olds[i], news[i]) {
+				all = append(all, udiff.Edit{Start: start + e.Start, End: start + e.End, New: e.New})
+			}
+			start += len(olds[i])
 		}
 	}
 	return all

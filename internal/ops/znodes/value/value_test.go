@@ -85,6 +85,8 @@ func TestEditKeepsOtherBytes(t *testing.T) {
 		{"a new line", "a\r\nb\r\n", View{}, "a\nx\nb\ny\n", "a\r\nx\r\nb\r\ny\r\n", ""},
 		{"a new last line", "a\r\nb", View{}, "a\nb\nc", "a\r\nb\r\nc", ""},
 		{"every line", many("a%d\r\n"), View{}, many("b%d\n"), many("b%d\r\n"), ""},
+		{"adjacent lines with mixed ends", many("a%d=old\r\nb=old\n"), View{}, many("a%d=new\nb=new\n"),
+			many("a%d=new\r\nb=new\n"), ""},
 		{"bytes that are no text", "\xff\x00k=1\xfe", View{Format: Text}, "\ufffd\ufffdk=22\ufffd", "\xff\x00k=22\xfe", ""},
 		{"such a byte is copied", "\xffa", View{Format: Text}, "\ufffda\ufffd", "", "as hex"},
 		{"two line ends would become one", "a\rb\n", View{}, "a\n\n", "", "as hex"},
