@@ -27,6 +27,7 @@ type Query struct {
 	Root          string
 	Pattern       *regexp.Regexp
 	Names, Values bool
+	Path          *regexp.Regexp // if not nil, a name also matches if its whole path has this pattern
 }
 
 // A Match is the first place in a znode that has the pattern.
@@ -73,12 +74,15 @@ func (q *Query) match(n *subtree.Node) (m *Match) {
 	name := path.Base(n.Path)
 	label := value.Label(name)
 	if q.Names {
-		if m = q.find(label, "name"); m == nil && label != name {
-			m = q.find(name, "name")
+		if m = find(q.Pattern, label, "name"); m == nil && label != name {
+			m = find(q.Pattern, name, "name")
 		}
 	}
+	if m == nil && q.Names && q.Path != nil {
+		m = find(q.Path, n.Path, "name")
+	}
 	if m == nil && len(n.Data) > 0 {
-		m = q.find(value.Open(n.Data, value.View{Format: value.Text}).Text(), "value")
+		m = find(q.Pattern, value.Open(n.Data, value.View{Format: value.Text}).Text(), "value")
 	}
 	if m != nil {
 		m.Path, m.Label = n.Path, label
@@ -86,8 +90,8 @@ func (q *Query) match(n *subtree.Node) (m *Match) {
 	return m
 }
 
-func (q *Query) find(text, in string) *Match {
-	at := q.Pattern.FindStringIndex(text)
+func find(pattern *regexp.Regexp, text, in string) *Match {
+	at := pattern.FindStringIndex(text)
 	if at == nil {
 		return nil
 	}

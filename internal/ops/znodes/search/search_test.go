@@ -44,7 +44,7 @@ func TestRunPausesAndStops(t *testing.T) {
 
 func TestExcerptHasWholeCharacters(t *testing.T) {
 	long := strings.Repeat("好a", 100)
-	m := (&Query{Pattern: regexp.MustCompile("x.*")}).find(long+"aax"+long, "value")
+	m := find(regexp.MustCompile("x.*"), long+"aax"+long, "value")
 	if all := m.Before + "|" + m.Text + "|" + m.After; !utf8.ValidString(all) || len(all) > 4*around {
 		t.Errorf("the excerpt is %q", all)
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"regexp"
+	"strings"
 	"time"
 
 	"paddock/internal/ops/znodes/search"
@@ -77,13 +78,21 @@ func (r request) searchQuery(root string) (q search.Query, err error) {
 		return q, api.BadRequest("q must have 1 to %d bytes", maxPattern)
 	case !q.Names && !q.Values:
 		return q, api.BadRequest(`the parameter "in" must be names, values or both`)
-	case !isRegexp:
-		pattern = regexp.QuoteMeta(pattern)
 	}
 	flags := "(?mi)"
 	if matchCase {
 		flags = "(?m)"
 	}
-	q.Pattern, err = regexp.Compile(flags + pattern)
+	if !isRegexp {
+		// A pasted path may have spaces around it, and a final slash. It must reach into the last name, or
+		// every descendant would match too.
+		if part := strings.TrimRight(strings.TrimSpace(pattern), "/"); part != "" {
+			q.Path, err = regexp.Compile(flags + regexp.QuoteMeta(part) + `[^/]*\z`)
+		}
+		pattern = regexp.QuoteMeta(pattern)
+	}
+	if err == nil {
+		q.Pattern, err = regexp.Compile(flags + pattern)
+	}
 	return q, badRequest(err)
 }

@@ -45,8 +45,9 @@ export function search(signal, outline) {
     if (results.hidden) subtree = selected;
     const running = next();
     const q = input.value;
-    const isPath = /^(\/[^/]+)+$/.test(q);
-    const list = h('ul', {}, isPath && h('li', {}, h('a', { href: addressOf('tree', q), onclick: close }, `Go to ${q}`)));
+    const path = q.trim().replace(/\/+$/, '');
+    const isPath = /^(\/[^/]+)+$/.test(path);
+    const list = h('ul', {}, isPath && h('li', {}, h('a', { href: addressOf('tree', path), onclick: close }, `Go to ${path}`)));
     const tally = h('span', { class: 'grow muted' }, 'Searching…');
     const stop = button('Stop', next);
     const ending = h('div', { role: 'status' });
@@ -68,7 +69,7 @@ export function search(signal, outline) {
       }
       const gaps = [unreadableGap(last.unreadable), !last.end && 'The search ended early.'];
       if (last.end === 'limit') fill(ending, notice('info', 'There may be more. Narrow the search to see them.'));
-      else if (isPath && await exists(q, running)) fill(ending, notice('info', `The znode ${q} exists.`));
+      else if (isPath && await exists(path, running)) fill(ending, notice('info', `The znode ${path} exists.`));
       else if (matches === 0) fill(ending, noResults('search', 'Nothing matches', `No znode contains “${q}”.`, gaps));
     } catch (error) {
       if (last.visited === 0) fill(tally);
