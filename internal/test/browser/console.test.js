@@ -13,6 +13,7 @@ import * as guide from './guide.js';
 import * as health from './health.js';
 import * as history from './history.js';
 import * as logins from './logins.js';
+import * as mishaps from './mishaps.js';
 import * as operate from './operate.js';
 import * as outage from './outage.js';
 import * as previews from './previews.js';
@@ -53,7 +54,7 @@ for (const kind of /** @type {const} */ (['paddock', 'apache'])) {
       site = { kind, servers, address, cli: (...args) => shell(address, args) };
     });
 
-    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, health, logins, previews, authors, guide] : []), outage, crowd];
+    const files = [operate, tree, edit, history, ...(kind === 'paddock' ? [frame, health, logins, previews, authors, guide, mishaps] : []), outage, crowd];
     for (const [name, test] of files.flatMap(({ tests }) => Object.entries(tests))) {
       it(name, { timeout: 10 * patience }, () => Tab.run(page, link, kind, (tab) => test(tab, site)));
     }

@@ -85,7 +85,8 @@ export const tests = {
     await tab.inspect('conflict');
     await tab.press('Review');
     await tab.shows(tab.dialog, /−\s+"host": "db2"/);
-    assert.deepEqual((await tab.dialog.locator('mark').allInnerTexts()).slice(0, 2), ['db2', 'db3']);
+    const marks = tab.dialog.getByRole('group', { name: 'Changes' }).locator('mark');
+    assert.deepEqual((await marks.allInnerTexts()).slice(0, 2), ['db2', 'db3']);
     await tab.inspect('merged');
     await tab.press('Cancel');
     assert.match(await tab.field('New value').inputValue(), /3307/);

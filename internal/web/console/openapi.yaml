@@ -428,7 +428,7 @@ paths:
         - $ref: "#/components/parameters/valueFormat"
         - $ref: "#/components/parameters/charset"
         - $ref: "#/components/parameters/packing"
-        - { name: indent, in: query, description: Add indented to a value of compact JSON or XML., schema: { type: boolean } }
+        - { name: indent, in: query, description: "For an editor: add dataBase64, and add indented to a value of compact JSON or XML.", schema: { type: boolean } }
       responses:
         "200":
           description: The znode.
@@ -480,6 +480,13 @@ paths:
                 text: { type: string, description: The edited text of the value. }
                 indented: { type: boolean, description: "The text began as the Value's indented. If it is valid, it is stored as compact as the value was. The diff is indented." }
                 "null": { type: boolean, description: "In place of text: make the value null." }
+                recreate:
+                  type: object
+                  description: If the znode has been deleted, apply the edit to these bytes, and create it with this ACL.
+                  required: [acl]
+                  properties:
+                    dataBase64: { type: string, description: From the znode that was read. }
+                    acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
                 view: { $ref: "#/components/schemas/ValueView" }
                 dryRun: { type: boolean }
       responses:
@@ -518,7 +525,9 @@ paths:
       operationId: saveSubtreeAcl
       tags: [tree]
       summary: Give every znode of a subtree one ACL, as the shell's setAcl -R does.
-      description: 409 LockOut if the ACL may lock the caller out, unless the request has a preview's fingerprint.
+      description: |
+        409 LockOut if the ACL may lock the caller out, unless the request has a preview's fingerprint.
+        With cZxid and aclVersion, the status is 412 if the ACL of path has changed since it was read.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -529,9 +538,13 @@ paths:
               required: [path, acl]
               properties:
                 path: { type: string }
+                cZxid: { type: string }
+                aclVersion: { type: integer }
                 acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -565,8 +578,9 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [sections]
+                required: [sections, theirChange]
                 properties:
+                  theirChange: { $ref: "#/components/schemas/ValueDiff" } # from base to theirs
                   sections:
                     type: array
                     items:
@@ -617,8 +631,9 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [sections]
+                required: [sections, theirChange]
                 properties:
+                  theirChange: { $ref: "#/components/schemas/ValueDiff" } # from base to theirs
                   sections:
                     type: array
                     items:
@@ -653,7 +668,9 @@ paths:
       operationId: searchSubtree
       tags: [tree]
       summary: Search a subtree. The response grows while the search runs. Close the connection to stop it.
-      description: Names are also searched as they are shown, and values are decompressed and decoded. A znode matches once.
+      description: |
+        Names are also searched as they are shown, and values are decompressed and decoded. A znode matches once.
+        Unless q is a regular expression, it can also be the end of a path, with spaces around it or a final slash.
       parameters:
         - $ref: "#/components/parameters/ensemble"
         - $ref: "#/components/parameters/path"
@@ -684,6 +701,8 @@ paths:
                 paths: { type: array, description: "In place of path: several subtrees.", minItems: 1, maxItems: 1000, items: { type: string } }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -711,6 +730,8 @@ paths:
                 maxRaise: { $ref: "#/components/schemas/MaxRaise" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -735,6 +756,8 @@ paths:
                 maxRaise: { $ref: "#/components/schemas/MaxRaise" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -772,6 +795,8 @@ paths:
         - { name: prune, in: query, schema: { type: boolean } }
         - { name: dryRun, in: query, schema: { type: boolean } }
         - { name: fingerprint, in: query, schema: { $ref: "#/components/schemas/Fingerprint" } }
+        - { name: acceptChanges, in: query, schema: { $ref: "#/components/schemas/AcceptChanges" } }
+        - { name: limit, in: query, schema: { $ref: "#/components/schemas/PlanLimit" } }
       requestBody:
         required: true
         content: { application/octet-stream: { schema: { type: string, format: binary } } }
@@ -888,6 +913,8 @@ paths:
                 merge: { type: boolean, description: "With values: take a change out of a value whose other parts were changed later." }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -915,6 +942,8 @@ paths:
                 zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -936,6 +965,8 @@ paths:
                 zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -958,6 +989,8 @@ paths:
                 at: { $ref: "#/components/schemas/Moment" }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }
+                acceptChanges: { $ref: "#/components/schemas/AcceptChanges" }
+                limit: { $ref: "#/components/schemas/PlanLimit" }
       responses:
         "200": { $ref: "#/components/responses/Plan" }
         default: { $ref: "#/components/responses/Error" }
@@ -1419,6 +1452,7 @@ components:
             required: [name, text]
             properties: { name: { type: string }, time: { type: string, format: date-time }, text: { type: string } }
         acl: { type: array, items: { $ref: "#/components/schemas/TreeACL" } }
+        dataBase64: { type: string, description: "With the parameter indent: the stored bytes, unless the value is null." }
         listedAncestor: { type: string, description: "The znode whose ACL also applies because acl.subtrees lists it now, with any chroot. Absent if there is none, or if the console cannot read that setting." }
         subtreesUnknown: { type: boolean, description: "The console cannot read acl.subtrees, so an ancestor's ACL may also apply." }
         warnings: { type: array, description: Why the past may not be that of the parameter at., items: { type: string } }
@@ -1560,6 +1594,10 @@ components:
     Fingerprint:
       type: string
       description: That of a dry run. With it, nothing is written unless the changes are still the same, and hit the same znodes. A plan whose warnings need consent is refused without it.
+    AcceptChanges:
+      type: boolean
+      description: Write even if the changes differ from those of the fingerprint's dry run. The warnings that need consent must still be the same.
+    PlanLimit: { type: integer, description: Of the listed changes., minimum: 1, maximum: 2147483647, default: 200 }
     Plan:
       type: object
       required: [dryRun, summary, total, changes, warnings, fingerprint]
@@ -1569,14 +1607,15 @@ components:
         total: { type: integer, description: Of the changes. }
         changes:
           type: array
-          description: The first 200.
+          description: As many as limit allows. Deletions come first, then ACLs, values, new znodes and versions.
           items:
             type: object
-            required: [action, path]
+            required: [action, path, stamp]
             properties:
               action: { type: string, enum: [create, set, setAcl, delete, raise] }
               path: { type: string }
-              diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values and ACLs that are replaced
+              diff: { $ref: "#/components/schemas/ValueDiff" } # of the first 20 values and the first 20 ACLs that are replaced
+              stamp: { type: string, description: "Differs between two dry runs if the znode, or what it would get, has changed." }
         warnings: { type: array, items: { type: string } }
         fingerprint: { type: string }
         notes: { type: array, description: "What is left to do after an undo, such as restarting the owners of deleted ephemeral znodes.", items: { type: string } }

@@ -68,12 +68,14 @@ func (r request) keepsControl(list []zk.ACL) bool {
 }
 
 func compareACLs(a, b []zk.ACL) value.Diff {
-	text := func(list []zk.ACL) string {
-		var lines strings.Builder
-		for _, entry := range list {
-			lines.WriteString(acl.EntryText(entry) + "\n")
-		}
-		return lines.String()
+	lines := value.CompareLines(aclText(znode.ACLOf(a)), aclText(znode.ACLOf(b)))
+	return value.Diff{Same: slices.Equal(a, b), Lines: lines}
+}
+
+func aclText(list []znode.ACL) string {
+	var lines strings.Builder
+	for _, entry := range list {
+		lines.WriteString(entry.Scheme + ":" + entry.ID + ":" + entry.Perms + "\n")
 	}
-	return value.Diff{Same: slices.Equal(a, b), Lines: value.CompareLines(text(a), text(b))}
+	return lines.String()
 }

@@ -44,7 +44,7 @@ func Routes() []api.Route {
 		{Pattern: "POST /api/v1/move", Serve: withBody(moveSubtree), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/import", Serve: withSession(importFile), Writes: true, Kind: api.Long, MaxBody: maxImport,
 			Params: []string{"target", "existing", "noAcl", "noCounters", "dropHighCounters", "maxRaise", "prune",
-				"dryRun", "fingerprint"}},
+				"dryRun", "fingerprint", "acceptChanges", "limit"}},
 		{Pattern: "POST /api/v1/history/undo", Serve: withBody(undoChanges), Writes: true, Kind: api.Long},
 		{Pattern: "POST /api/v1/history/undo-transaction", Serve: withBody(undoTransaction), Writes: true,
 			Kind: api.Long},

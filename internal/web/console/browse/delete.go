@@ -52,9 +52,9 @@ func deleteSubtree(r request, b *deletion) error {
 		return err
 	}
 	r.Subject = strings.Join(roots, ",")
-	p, size, ephemerals := newReport(), 0, 0
+	p, size, ephemerals := newReport(b.consent), 0, 0
 	plan, err := subtree.NewDeletion(r.Context(), r.Site(r.client), roots, func(n *subtree.Node) {
-		p.add(subtree.Change{Action: subtree.Delete, Path: n.Path, Seen: subtree.Versions{Czxid: n.Stat.Czxid, ACL: n.Stat.Aversion}})
+		p.add(changeOf(subtree.Delete, n), nil, nil)
 		if size += int(n.Stat.DataLength); n.Stat.EphemeralOwner != 0 {
 			ephemerals++
 		}
@@ -67,9 +67,15 @@ func deleteSubtree(r request, b *deletion) error {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("this deletes %s of running clients, which may lose their locks",
 			display.Count(ephemerals, "ephemeral znode")))
 	}
-	return r.carryOut(p, b.consent, func() error {
+	return r.carryOut(p, func() error {
 		return r.write(plan, "Start the deletion again to preview the remaining znodes.")
 	})
+}
+
+// changeOf describes a write that takes any value of n.
+func changeOf(action subtree.Action, n *subtree.Node) subtree.Change {
+	seen := subtree.Versions{Czxid: n.Stat.Czxid, ACL: n.Stat.Aversion}
+	return subtree.Change{Action: action, Path: n.Path, Seen: seen}
 }
 
 // steadily returns the context for a write of many transactions. A closed tab must not leave it half done.

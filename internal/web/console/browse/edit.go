@@ -4,6 +4,7 @@ package browse
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 
 	"paddock/internal/ops/znodes/value"
@@ -99,6 +100,13 @@ type edit struct {
 	Indented bool       `json:"indented"`
 	Null     bool       `json:"null"`
 	View     value.View `json:"view"`
+	Recreate *original  `json:"recreate"`
+}
+
+// An original is what a save needs to know of a znode that has been deleted during the edit.
+type original struct {
+	Data []byte         `json:"dataBase64"`
+	ACL  []api.ACLEntry `json:"acl"`
 }
 
 type saved struct {
@@ -112,7 +120,15 @@ func save(r request, b *edit) error {
 		return api.BadRequest("give either text or null")
 	}
 	data, stat, err := r.client.Get(r.Context(), b.Path)
-	if err := cmp.Or(badRequest(b.View.Check()), err, b.check(stat, stat.Version, b.Version)); err != nil {
+	recreates := b.Recreate != nil && errors.Is(err, zk.ErrNoNode)
+	var list []zk.ACL
+	if recreates {
+		data = b.Recreate.Data
+		list, err = api.ParseACL(b.Recreate.ACL)
+	} else if err == nil {
+		err = b.check(stat, stat.Version, b.Version)
+	}
+	if err := cmp.Or(badRequest(b.View.Check()), err); err != nil {
 		return err
 	}
 	before := value.Open(data, b.View)
@@ -129,7 +145,7 @@ func save(r request, b *edit) error {
 			return badRequest(err)
 		}
 	}
-	if err := r.fits(b.Path, after.Data, nil); err != nil {
+	if err := r.fits(b.Path, after.Data, list); err != nil {
 		return err
 	}
 	answer := saved{Diff: compare(before, after)}
@@ -139,10 +155,15 @@ func save(r request, b *edit) error {
 	if b.Indented && answer.Warning != "" && after.Indented() == "" {
 		answer.Warning += " The value is therefore stored as typed, instead of being compacted back to one line."
 	}
-	if !b.DryRun && !answer.Diff.Same {
-		if stat, err = r.client.Set(r.Context(), b.Path, after.Data, stat.Version); err != nil {
-			return err
-		}
+	switch {
+	case b.DryRun:
+	case recreates:
+		_, stat, err = r.client.CreateWithStat(r.Context(), b.Path, after.Data, list, 0)
+	case !answer.Diff.Same:
+		stat, err = r.client.Set(r.Context(), b.Path, after.Data, stat.Version)
+	}
+	if err != nil {
+		return err
 	}
 	answer.Stat = znode.StatOf(stat)
 	return r.JSON(answer)

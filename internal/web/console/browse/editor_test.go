@@ -104,7 +104,7 @@ func TestMerge(t *testing.T) {
 	consoletest.OnAnyServer(t, func(t *testing.T) {
 		s := newSite(t)
 		s.Do("POST", "/api/v1/merge/text", object{"base": "a\nb", "mine": "A\nb", "theirs": "a\nB"}).
-			Want(http.StatusOK, `{"sections":[{"items":["A"]},{"items":["B"]}]}`)
+			Want(http.StatusOK, `{"sections":[{"items":["A"]},{"items":["B"]}],`, `{"kind":"added","new":2,"text":"B"}`)
 		user := func(id, perms string) object { return object{"scheme": "sasl", "id": id, "perms": perms} }
 		s.Do("POST", "/api/v1/merge/acl", object{
 			"base":   []object{user("revoked", "r"), user("both", "r")},

@@ -28,13 +28,19 @@ func mergeTexts(r request, b *textMerge) error {
 			return api.BadRequest("each merge conflict choice must be theirs, mine or both")
 		}
 	}
+	theirs := compareTexts(b.Base, b.Theirs)
 	if b.ByMembers {
 		if text, conflicts, isJSON := value.MergeJSON(b.Base, b.Mine, b.Theirs, b.Choices); isJSON {
 			members := map[string]any{"text": text, "conflicts": append([]value.MemberConflict{}, conflicts...)}
-			return r.JSON(map[string]any{"sections": []any{}, "members": members})
+			return r.JSON(map[string]any{"sections": []any{}, "members": members, "theirChange": theirs})
 		}
 	}
-	return r.JSON(map[string]any{"sections": value.Merge(b.Base, b.Mine, b.Theirs)})
+	return r.JSON(map[string]any{"sections": value.Merge(b.Base, b.Mine, b.Theirs), "theirChange": theirs})
+}
+
+func compareTexts(a, b string) value.Diff {
+	view := value.View{Format: value.Text, Charset: value.UTF8, Packing: value.Plain}
+	return value.Compare(value.Open([]byte(a), view), value.Open([]byte(b), view))
 }
 
 type aclMerge struct {
@@ -49,7 +55,8 @@ func mergeACLs(r request, b *aclMerge) error {
 		return err
 	}
 	identify := func(a znode.ACL) identity { return identity{a.Scheme, a.ID} }
-	return r.JSON(map[string]any{"sections": mergeByIdentity(b.Base, znode.ACLOf(list), b.Theirs, identify)})
+	sections := mergeByIdentity(b.Base, znode.ACLOf(list), b.Theirs, identify)
+	return r.JSON(map[string]any{"sections": sections, "theirChange": compareTexts(aclText(b.Base), aclText(b.Theirs))})
 }
 
 type identity struct{ scheme, id string }

@@ -3,7 +3,9 @@
 package browse
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"hash"
 	"net/http"
@@ -16,30 +18,37 @@ import (
 	"paddock/zk"
 )
 
-// A report names at most maxListed changes. At most maxDiffs of them have a diff.
+// By default, a report names maxListed changes. At most maxDiffs values have a diff, and as many ACLs.
 const (
 	maxListed = 200
 	maxDiffs  = 20
 )
 
+// listOrder begins with the changes that are hardest to notice and to take back.
+var listOrder = []subtree.Action{subtree.Delete, subtree.SetACL, subtree.Set, subtree.Create, subtree.Raise}
+
 // consent is the part of a request that ties a write to its preview.
 type consent struct {
-	DryRun      bool   `json:"dryRun"`
-	Fingerprint string `json:"fingerprint"`
+	DryRun        bool   `json:"dryRun"`
+	Fingerprint   string `json:"fingerprint"`
+	AcceptChanges bool   `json:"acceptChanges"` // only the concerns must be those of the preview
+	Limit         int    `json:"limit"`         // of the listed changes
 }
 
 // A report describes the changes to a subtree.
 type report struct {
-	consent
-	Summary  string   `json:"summary"`
-	Total    int      `json:"total"`
-	Changes  []change `json:"changes"`
-	Warnings []string `json:"warnings"`
-	Notes    []string `json:"notes,omitempty"`
+	DryRun      bool     `json:"dryRun"`
+	Fingerprint string   `json:"fingerprint"`
+	Summary     string   `json:"summary"`
+	Total       int      `json:"total"`
+	Changes     []change `json:"changes"`
+	Warnings    []string `json:"warnings"`
+	Notes       []string `json:"notes,omitempty"`
 
+	asked    consent
 	concerns []subtree.Concern // the fingerprint of a preview is the consent to these
 	counts   map[subtree.Action]int
-	diffs    int
+	listed   map[subtree.Action][]change
 	sum      hash.Hash
 }
 
@@ -47,41 +56,55 @@ type change struct {
 	Action subtree.Action `json:"action"`
 	Path   string         `json:"path"`
 	Diff   *value.Diff    `json:"diff,omitempty"`
+	Stamp  string         `json:"stamp"` // its share of the fingerprint
 }
 
-func newReport(warnings ...string) *report {
-	return &report{Changes: []change{}, Warnings: append([]string{}, warnings...), counts: map[subtree.Action]int{}, sum: sha256.New()}
-}
-
-func (p *report) add(c subtree.Change) {
-	if p.Total++; p.Total <= maxListed {
-		p.Changes = append(p.Changes, change{Action: c.Action, Path: c.Path})
+func newReport(asked consent, warnings ...string) *report {
+	asked.Limit = cmp.Or(asked.Limit, maxListed)
+	return &report{
+		DryRun: asked.DryRun, Changes: []change{}, Warnings: append([]string{}, warnings...), asked: asked,
+		counts: map[subtree.Action]int{}, listed: map[subtree.Action][]change{}, sum: sha256.New(),
 	}
+}
+
+// add adds a change, with the data and the ACL that it writes. It returns the row if that may have a diff, or nil.
+// The row is valid until the next call.
+func (p *report) add(c subtree.Change, data []byte, list []zk.ACL) *change {
+	// c has versions: a znode that was created again is another one.
+	stamp := sha256.Sum256(fmt.Appendf(nil, "%v %x %v", c, sha256.Sum256(data), list))
+	p.sum.Write(stamp[:])
+	p.Total++
 	p.counts[c.Action]++
-	fmt.Fprintln(p.sum, c) // with its versions: a znode that was created again is another one
-}
-
-// relyOn makes the fingerprint depend on more than the list of changes.
-func (p *report) relyOn(data []byte, list []zk.ACL) {
-	fmt.Fprintf(p.sum, "%x %v\n", sha256.Sum256(data), list)
-}
-
-// wantsDiff reports whether the last change is listed, and may have a diff.
-func (p *report) wantsDiff() bool { return p.Total <= maxListed && p.diffs < maxDiffs }
-
-// showDiff gives the last change a diff.
-func (p *report) showDiff(diff value.Diff) {
-	p.Changes[p.Total-1].Diff = &diff
-	p.diffs++
+	n := p.counts[c.Action]
+	if n > p.asked.Limit {
+		return nil
+	}
+	p.listed[c.Action] = append(p.listed[c.Action], change{c.Action, c.Path, nil, hex.EncodeToString(stamp[:6])})
+	if n > maxDiffs {
+		return nil
+	}
+	return &p.listed[c.Action][n-1]
 }
 
 // addValue adds a change that replaces a value.
 func (p *report) addValue(c subtree.Change, present, planned []byte) {
-	p.add(c)
-	p.relyOn(planned, nil) // an age names another moment a little later
-	if p.wantsDiff() {
-		p.showDiff(compareValues(present, planned))
+	if row := p.add(c, planned, nil); row != nil { // an age names another moment a little later
+		row.Diff = new(compareValues(present, planned))
 	}
+}
+
+// list fills p.Changes, and returns how many of them have a diff.
+func (p *report) list() (diffs int) {
+	for _, action := range listOrder {
+		rows := p.listed[action]
+		p.Changes = append(p.Changes, rows[:min(len(rows), p.asked.Limit-len(p.Changes))]...)
+	}
+	for _, c := range p.Changes {
+		if c.Diff != nil {
+			diffs++
+		}
+	}
+	return diffs
 }
 
 func compareValues(present, planned []byte) value.Diff {
@@ -100,20 +123,25 @@ var actionWords = []struct {
 }
 
 // carryOut answers with p. Unless the caller wants a preview, it first calls write, which makes those changes.
-func (r request) carryOut(p *report, asked consent, write func() error) error {
-	for _, c := range p.concerns { // a preview without the warning is no consent
-		fmt.Fprintln(p.sum, c.Text)
+func (r request) carryOut(p *report, write func() error) error {
+	asked := p.asked
+	if asked.Limit < 0 {
+		return api.BadRequest("limit must be positive")
 	}
-	p.consent = consent{asked.DryRun, fmt.Sprintf("%.12x", p.sum.Sum(nil))}
-	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint {
+	ofConcerns := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, p.concerns)))
+	p.Fingerprint = fmt.Sprintf("%.12x%s", p.sum.Sum(nil), ofConcerns)
+	// A preview without the warning is no consent, whichever changes the caller accepts.
+	isAccepted := asked.AcceptChanges && strings.HasSuffix(asked.Fingerprint, ofConcerns)
+	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint && !isAccepted {
 		return changed(nil)
 	}
 	if len(p.concerns) > 0 && !asked.DryRun && asked.Fingerprint == "" {
 		return api.Errorf(http.StatusConflict, "Refused", "nothing was written: %s", p.concerns[0].Text).
 			WithHint("If that is intended, send the fingerprint of a preview.")
 	}
-	if n := p.counts[subtree.Set] + p.counts[subtree.SetACL]; n > p.diffs && p.DryRun {
-		p.Notes = append(p.Notes, fmt.Sprintf("only %d of the %d replaced values and ACLs have a diff", p.diffs, n))
+	diffs := p.list()
+	if n := p.counts[subtree.Set] + p.counts[subtree.SetACL]; n > diffs && p.DryRun {
+		p.Notes = append(p.Notes, fmt.Sprintf("only %d of the %d replaced values and ACLs have a diff", diffs, n))
 	}
 	var parts []string
 	for _, w := range actionWords {

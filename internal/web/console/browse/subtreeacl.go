@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"net/http"
 
-	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/web/console/api"
-	"paddock/zk"
 )
 
 type subtreeACL struct {
 	consent
-	Path string         `json:"path"`
-	ACL  []api.ACLEntry `json:"acl"`
+	Path    string         `json:"path"`
+	ACL     []api.ACLEntry `json:"acl"`
+	Czxid   string         `json:"cZxid"`
+	Version *int32         `json:"aclVersion"`
 }
 
 // saveSubtreeACL gives every znode of a subtree one ACL, as setAcl -R does.
@@ -29,14 +29,21 @@ func saveSubtreeACL(r request, b *subtreeACL) error {
 	if err := r.client.Sync(r.Context(), b.Path); err != nil { // a follower may lag
 		return err
 	}
-	p := newReport()
-	p.relyOn(nil, list)
+	if b.Czxid != "" || b.Version != nil {
+		_, stat, err := r.client.GetACL(r.Context(), b.Path)
+		if err != nil {
+			return err
+		}
+		read := basis{Path: b.Path, Czxid: b.Czxid}
+		if err := read.check(stat, stat.Aversion, b.Version); err != nil {
+			return err
+		}
+	}
+	p := newReport(b.consent)
 	var reopened subtree.Some
-	paths, err := subtree.PathsToSetACL(r.Context(), r.Site(r.client), b.Path, list, func(n *subtree.Node) {
-		seen := subtree.Versions{Czxid: n.Stat.Czxid, ACL: n.Stat.Aversion}
-		p.add(subtree.Change{Action: subtree.SetACL, Path: n.Path, Seen: seen})
-		if p.wantsDiff() {
-			p.showDiff(compareACLs(n.ACL, list))
+	plan, err := subtree.NewSetACLs(r.Context(), r.Site(r.client), b.Path, list, func(n *subtree.Node) {
+		if row := p.add(changeOf(subtree.SetACL, n), nil, list); row != nil {
+			row.Diff = new(compareACLs(n.ACL, list))
 		}
 		if subtree.Reopens(n.ACL, list) {
 			reopened.Add(n.Path)
@@ -45,7 +52,7 @@ func saveSubtreeACL(r request, b *subtreeACL) error {
 	if err != nil {
 		return refusal(err)
 	}
-	defer paths.Close()
+	defer plan.Close()
 	if reopened.Count > 0 {
 		p.Warnings = append(p.Warnings, fmt.Sprint(subtree.WarnReopened, ": ", reopened))
 	}
@@ -56,14 +63,5 @@ func saveSubtreeACL(r request, b *subtreeACL) error {
 		}
 		p.Warnings = append(p.Warnings, "Your credentials may not let you read these znodes or change their ACLs again.")
 	}
-	return r.carryOut(p, b.consent, func() error {
-		var first error
-		failed := func(err error) { first = cmp.Or(first, err) }
-		set := subtree.SetACLs(r.steadily(), r.client, paths, list, zk.AnyVersion, progress.None, failed)
-		if first != nil {
-			return stopped("%d of %d ACLs were not set: %v", p.Total-set, p.Total, first).
-				WithHint("Review the ACL again to see the remaining znodes.")
-		}
-		return nil
-	})
+	return r.carryOut(p, func() error { return r.write(plan, "Review the ACL again to see the remaining znodes.") })
 }

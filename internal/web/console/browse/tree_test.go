@@ -161,7 +161,8 @@ func TestSearch(t *testing.T) {
 			t.Errorf("an unreadable value matches: %s", answer.Body)
 		}
 		for query, want := range map[string]int{"hello": 3, "hello&matchCase=true": 1, "hello&in=names": 1, "hello&in=values": 2, "hello&limit=2": 2,
-			url.QueryEscape("你好"): 1, "h.llo": 0, url.QueryEscape("^say") + "&regexp=true": 1} {
+			url.QueryEscape("你好"): 1, "h.llo": 0, url.QueryEscape("^say") + "&regexp=true": 1,
+			"S/a": 1, "+/s/a+": 1, "/s/a/": 1, "/s/": 1, "s/a&in=values": 0, "s/a&regexp=true": 0} {
 			if body := s.ann.Get(route + query).Want(http.StatusOK).Body; strings.Count(body, `"match"`) != want {
 				t.Errorf("%s: got %s, want %d matches", query, body, want)
 			}

@@ -128,17 +128,17 @@ func (r request) undoRefusal(err error, q past.Query, kinds undo.Kinds) error {
 
 // revert carries out the plan of an undo.
 func (r request) revert(plan *undo.Plan, warnings []string, asked consent) error {
-	p := newReport(warnings...)
+	p := newReport(asked, warnings...)
 	p.Notes, p.concerns = plan.Notes, plan.Concerns
 	for _, c := range plan.Changes() {
 		if c.Action == subtree.Set {
 			present, planned := plan.Replaced(c.Path)
 			p.addValue(c, present, planned)
 		} else {
-			p.add(c)
+			p.add(c, nil, nil)
 		}
 	}
-	return r.carryOut(p, asked, func() error {
+	return r.carryOut(p, func() error {
 		if err := plan.Apply(r.steadily()); err != nil {
 			return stopped("%v", err).WithHint(api.ErrorOf(r.ExplainNoAuth(r.client, err)).Hint)
 		}
@@ -202,7 +202,7 @@ func restoreValue(r request, b *restoring) error {
 	if left := plan.Left(); len(left) > 0 {
 		return valueRefusal(left[0])
 	}
-	p := newReport(history.Warnings...)
+	p := newReport(b.consent, history.Warnings...)
 	for _, c := range plan.Changes() {
 		present, old := plan.Replaced(c.Path)
 		p.addValue(c, present, old)
@@ -210,7 +210,7 @@ func restoreValue(r request, b *restoring) error {
 			p.Warnings = append(p.Warnings, problem)
 		}
 	}
-	return r.carryOut(p, b.consent, func() error { return r.write(&plan.Plan, "") })
+	return r.carryOut(p, func() error { return r.write(&plan.Plan, "") })
 }
 
 func valueRefusal(l undo.Left) error {

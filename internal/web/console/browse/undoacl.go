@@ -51,14 +51,16 @@ func undoACL(r request, b *transactionUndoing) error {
 				WithHint("Close the ACL of " + guard + " first.")
 		}
 	}
-	p := newReport(history.Warnings...)
+	p := newReport(b.consent, history.Warnings...)
+	n := &subtree.Node{Path: b.Path, Stat: stat, ACL: present}
 	diff := compareACLs(acl.Redact(present), acl.Redact(planned)) // an old ACL may have the hashes of other passwords
 	if !slices.Equal(present, planned) {
-		p.add(subtree.Change{Action: subtree.SetACL, Path: b.Path, Seen: subtree.Versions{Czxid: stat.Czxid, ACL: stat.Aversion}})
 		if len(diff.Lines) == 0 {
 			diff.Same, diff.Note = false, "The ACLs differ only in a password."
 		}
-		p.showDiff(diff)
+		if row := p.add(changeOf(subtree.SetACL, n), nil, nil); row != nil {
+			row.Diff = &diff
+		}
 		if !r.keepsControl(planned) {
 			p.Warnings = append(p.Warnings, lockOut)
 		}
@@ -67,14 +69,13 @@ func undoACL(r request, b *transactionUndoing) error {
 		}
 	}
 	if p.Total == 0 {
-		return r.carryOut(p, b.consent, func() error { return nil })
+		return r.carryOut(p, func() error { return nil })
 	}
-	plan, err := subtree.NewSetACL(r.Context(), r.Site(r.client), &subtree.Node{Path: b.Path, Stat: stat, ACL: present},
-		planned)
+	plan, err := subtree.NewSetACL(r.Context(), r.Site(r.client), n, planned)
 	if err != nil {
 		return refusal(err)
 	}
-	return r.carryOut(p, b.consent, func() error { return r.write(plan, "") })
+	return r.carryOut(p, func() error { return r.write(plan, "") })
 }
 
 // takeBackACL returns present without the change from before to after.

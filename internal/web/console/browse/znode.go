@@ -28,6 +28,8 @@ type shownZnode struct {
 	Value     value.Shown `json:"value"`
 	At        *point      `json:"at,omitempty"`
 
+	Data []byte `json:"dataBase64,omitzero"` // for an editor, which may have to create the znode again
+
 	ListedAncestor  string   `json:"listedAncestor,omitempty"`
 	SubtreesUnknown bool     `json:"subtreesUnknown,omitempty"`
 	Warnings        []string `json:"warnings,omitempty"`
@@ -65,13 +67,14 @@ func showZnode(r request, at string) error {
 	}
 	v := value.Open(z.Data, view)
 	show := v.Show
+	var data []byte
 	if indent {
-		show = v.ShowIndented
+		show, data = v.ShowIndented, z.Data
 	}
 	listed, known := r.ListedAncestor(r.client, at)
 	mayBeLimited := !known && path.Dir(path.Join(r.client.Chroot(), at)) != "/"
 	return r.JSON(shownZnode{at, value.Label(path.Base(at)), z.Stat.EphemeralOwner != 0, znode.StatOf(z.Stat),
-		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when, listed, mayBeLimited, warnings})
+		factsOf(z.Stat), znode.ACLOf(z.ACL), show(), when, data, listed, mayBeLimited, warnings})
 }
 
 func (r request) pastZnode(at string) (*past.Znode, *point, []string, error) {

@@ -14,6 +14,7 @@ import { toast } from '../ui/toast.js';
 import { orMerge, resolve, whatHappened } from './merge.js';
 
 /** @import { Schemas } from '../api/client.js' */
+/** @import { Leaf } from '../lib/dom.js' */
 /** @import { Step } from '../ui/dialog.js' */
 /** @typedef {Schemas['TreeACL']} Entry */
 
@@ -32,20 +33,29 @@ export function aclCard(writable, saved) {
   const list = h('ul', { class: 'grants' });
   const limit = h('p', { class: 'hint' });
   return {
-    element: card('ACL', writable && button('Edit ACL', () => edit(znode, saved), { icon: 'edit' }), list, limit),
+    element: card('ACL', writable && button('Edit ACL', () => edit(znode.path, saved), { icon: 'edit' }), list, limit),
 
     /** @param {Schemas['TreeZnode']} latest */
     show(latest) {
       znode = latest;
-      refill(list, znode.acl.map(({ scheme, id, perms }) => h('li', {},
-        h('span', { class: 'path' }, `${scheme}:${id}`),
-        h('span', { class: 'row' }, perms ? permissions.map(([letter, name]) => perms.includes(letter) && badge(name)) : badge('nothing')))));
+      refill(list, grants(znode.acl));
       limit.hidden = !znode.listedAncestor && !znode.subtreesUnknown;
       refill(limit, znode.listedAncestor
         ? ['Also limited by the ACL of ', h('span', { class: 'path' }, znode.listedAncestor), ', which acl.subtrees lists.']
         : 'If acl.subtrees lists an ancestor, its ACL also applies. The console cannot tell, unless it is started with --acl-subtrees.');
     },
   };
+}
+
+/**
+ * Returns the items of a list that shows an ACL.
+ * @param {Entry[]} acl
+ */
+export function grants(acl) {
+  return acl.map(({ scheme, id, perms }) => h('li', {},
+    h('span', { class: 'path' }, `${scheme}:${id}`),
+    h('span', { class: 'row' },
+      perms ? permissions.map(([letter, name]) => perms.includes(letter) && badge(name)) : badge('nothing'))));
 }
 
 /**
@@ -95,10 +105,23 @@ export function aclEditor(acl) {
 }
 
 /**
- * @param {Schemas['TreeZnode']} znode
+ * @param {string} path
  * @param {() => unknown} saved
  */
-function edit(znode, saved) {
+function edit(path, saved) {
+  saved(); // no watch tells of a new ACL, so the one on the screen may be outdated
+  openDialog('Edit the ACL', async (signal) => {
+    const znode = await call('get', '/api/v1/znode', { query: { path }, signal });
+    return form(znode, saved);
+  });
+}
+
+/**
+ * @param {Schemas['TreeZnode']} znode
+ * @param {() => unknown} saved
+ * @returns {Step}
+ */
+function form(znode, saved) {
   const { path } = znode;
   const editor = aclEditor(znode.acl);
   const recursive = checkbox('Also replace the ACL of every znode below it');
@@ -107,11 +130,20 @@ function edit(znode, saved) {
    * @param {Schemas['TreeZnode']} base
    * @param {Entry[]} acl
    * @param {AbortSignal} signal
-   * @param {string} [news] What a merge has done.
+   * @param {Leaf[]} [news] What a merge has done.
    * @returns {Promise<Step>}
    */
   async function preview(base, acl, signal, news) {
     const body = { path, cZxid: base.stat.cZxid, aclVersion: base.stat.aclVersion, acl };
+    if (recursive.input.checked) {
+      return planStep({
+        label: 'Replace ACLs',
+        intro: news,
+        send: (mode, open) => call('post', '/api/v1/acl/subtree', { body: { ...body, ...mode }, signal: open }),
+        recover: (attempt, open) => orMerge(attempt, merger(base, acl), open),
+        done: saved,
+      }, signal);
+    }
     const answer = await call('put', '/api/v1/acl', { body: { ...body, dryRun: true }, signal });
     if (answer.diff.same) return { content: h('p', {}, 'The ACL is unchanged. There is nothing to save.') };
     const force = Boolean(answer.warning);
@@ -120,7 +152,7 @@ function edit(znode, saved) {
       toast(`Saved the ACL of ${path}.`);
     };
     return {
-      content: [news && notice('info', news), answer.warning && notice('warning', sentence(answer.warning)), diff(answer.diff, 'Changes')],
+      content: [news, answer.warning && notice('warning', sentence(answer.warning)), diff(answer.diff, 'Changes')],
       action: { label: force ? 'Save anyway' : 'Save', destroys: force, run: (open) => orMerge(write(), merger(base, acl), open) },
     };
   }
@@ -135,9 +167,11 @@ function edit(znode, saved) {
     return async (signal) => {
       saved(); // no watch has told the page of the new ACL
       const latest = await call('get', '/api/v1/znode', { query: { path }, signal });
-      const { sections } = await call('post', '/api/v1/merge/acl', { body: { base: base.acl, mine, theirs: latest.acl }, signal });
+      const body = { base: base.acl, mine, theirs: latest.acl };
+      const { sections, theirChange } = await call('post', '/api/v1/merge/acl', { body, signal });
       return resolve({
         sections,
+        theirChange,
         cause: whatHappened(base, latest),
         text: ({ scheme, id, perms }) => `${scheme}:${id}:${perms}`,
         inOrder: false,
@@ -150,18 +184,11 @@ function edit(znode, saved) {
   /** @param {AbortSignal} signal */
   async function review(signal) {
     const acl = editor.read();
-    if (recursive.input.checked) {
-      return planStep({
-        label: 'Replace ACLs',
-        send: (mode, open) => call('post', '/api/v1/acl/subtree', { body: { path, acl, ...mode }, signal: open }),
-        done: saved,
-      }, signal);
-    }
     const step = await orMerge(preview(znode, acl, signal), merger(znode, acl), signal);
     return step && { ...step, replaces: false }; // Back leads to the form
   }
 
-  openDialog('Edit the ACL', {
+  return {
     content: [
       h('p', { class: 'muted' }, 'This ACL applies only to ', h('span', { class: 'path' }, path),
         ', unless the setting acl.subtrees extends it to the znodes below.'),
@@ -169,5 +196,5 @@ function edit(znode, saved) {
       recursive.element,
     ],
     action: { label: 'Review', run: review },
-  });
+  };
 }

@@ -5,9 +5,11 @@
 import { hasCode } from '../api/failure.js';
 import { h, newID } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
+import { diff } from '../ui/code.js';
 import { notice } from '../ui/states.js';
 
 /** @import { Schemas } from '../api/client.js' */
+/** @import { Leaf } from '../lib/dom.js' */
 /** @import { Step } from '../ui/dialog.js' */
 
 /**
@@ -67,17 +69,25 @@ export async function mergeOnce(attempt, merge) {
  * @param {object} job
  * @param {Section<Item>[]} job.sections
  * @param {string} job.cause From whatHappened.
+ * @param {Schemas['ValueDiff']} job.theirChange
  * @param {(item: Item) => string} job.text
  * @param {boolean} job.inOrder The items are lines. So a conflict has neighbours, and two additions can both be kept.
- * @param {(items: Item[], news: string, signal: AbortSignal, choices: Choice[]) => Promise<Step>} job.next It gets a choice for each conflict.
+ * @param {(items: Item[], news: Leaf[], signal: AbortSignal, choices: Choice[]) => Promise<Step>} job.next It gets a choice for each conflict.
  * @param {(signal: AbortSignal) => Promise<Step>} job.again Begins a new merge.
  * @param {AbortSignal} signal
  * @returns {Promise<Step>}
  */
-export async function resolve({ sections, cause, text, inOrder, next, again }, signal) {
+export async function resolve({ sections, cause, theirChange, text, inOrder, next, again }, signal) {
+  // Changes on different lines can still contradict each other, and only a person can tell.
+  const news = (/** @type {string} */ outcome) => [
+    notice('info', outcome),
+    !theirChange.same && h('div', { class: 'stack' },
+      h('h3', {}, 'Their change'), diff(theirChange, 'Their change'), h('h3', {}, 'Your change')),
+  ];
   const total = sections.filter(({ conflict }) => conflict).length;
   if (total === 0) {
-    return next(sections.flatMap(({ items }) => items), `${cause} Their change is kept, and yours is merged into it.`, signal, []);
+    const merged = sections.flatMap(({ items }) => items);
+    return next(merged, news(`${cause} Their change is kept, and yours is merged into it.`), signal, []);
   }
   const chosen = sections.map(({ items }) => items);
   const lines = (/** @type {Item[]} */ items) => (items.length > 0 ? h('pre', {}, items.map(text).join('\n')) : h('em', { class: 'muted' }, 'nothing'));
@@ -103,9 +113,9 @@ export async function resolve({ sections, cause, text, inOrder, next, again }, s
       choice('mine', mine),
       canKeepBoth && choice('both', [...theirs, ...mine]));
   });
-  const news = 'This is the other person’s version, with your changes and choices.';
+  const decided = news('This is the other person’s version, with your changes and choices.');
   return {
     content: [notice('warning', `${cause} Your changes have ${plural(total, 'conflict')} with theirs. Nothing is saved yet.`), forms],
-    action: { label: 'Review', run: (open) => mergeOnce(next(chosen.flat(), news, open, choices), again) },
+    action: { label: 'Review', run: (open) => mergeOnce(next(chosen.flat(), decided, open, choices), again) },
   };
 }

@@ -10,15 +10,19 @@ import { diff } from '../ui/code.js';
 import { openDialog } from '../ui/dialog.js';
 import { notice } from '../ui/states.js';
 import { toast } from '../ui/toast.js';
+import { grants } from './acl.js';
 import { orMerge, resolve, whatHappened } from './merge.js';
 
 /** @import { Schemas } from '../api/client.js' */
+/** @import { Leaf } from '../lib/dom.js' */
 /** @import { Step } from '../ui/dialog.js' */
 
 /**
  * @typedef {object} Draft
  * @property {Schemas['TreeZnode']} base The znode as the edit found it, or as it was last merged.
  * @property {Schemas['ValueView']} chosen The part of the view that was not guessed.
+ * @property {Schemas['TreeACL'][]} [acl] As it was last read during the edit. No watch tells of a new ACL, so that of
+ *   the base may be outdated.
  * @property {string} text
  * @property {boolean} isNull
  * @property {boolean} [concealed] The credentials that have read it are gone, so it waits until its znode can be read.
@@ -50,29 +54,42 @@ export function review(draft, saved, merged) {
 
   /**
    * @param {AbortSignal} signal
-   * @param {string} [news] What a merge has done.
+   * @param {Leaf[]} [news] What a merge has done.
+   * @param {Draft['acl']} [acl] Creates the znode again with this ACL.
    * @returns {Promise<Step>}
    */
-  async function preview(signal, news) {
-    const { base: { stat: { cZxid, dataVersion }, value }, text, isNull } = draft;
-    const body = { path, cZxid, dataVersion, view: value.view, indented: Boolean(value.indented), ...(isNull ? { null: true } : { text }) };
+  async function preview(signal, news, acl) {
+    const { base: { stat: { cZxid, dataVersion }, value, dataBase64 }, text, isNull } = draft;
+    const body = {
+      path, cZxid, dataVersion, view: value.view, indented: Boolean(value.indented),
+      recreate: acl && { dataBase64, acl }, ...(isNull ? { null: true } : { text }),
+    };
     const answer = await call('put', '/api/v1/znode', { body: { ...body, dryRun: true }, signal });
-    if (answer.diff.same) return { content: h('p', {}, 'The value is unchanged. There is nothing to save.') };
+    if (answer.diff.same && !acl) return { content: h('p', {}, 'The value is unchanged. There is nothing to save.') };
     const write = async () => {
       await call('put', '/api/v1/znode', { body });
-      toast(`Saved ${path}.`);
+      toast(`${acl ? 'Created' : 'Saved'} ${path}.`);
       saved();
     };
+    const changes = [answer.warning && notice('bad', sentence(answer.warning)), diff(answer.diff, 'Changes')];
+    if (acl) {
+      const offer = `Someone deleted ${path} while you were editing. You can create it again, with this ACL:`;
+      return {
+        content: [notice('warning', offer), h('ul', { class: 'grants boxed' }, grants(acl)), changes],
+        action: { label: 'Create it again', destroys: true, run: (open) => orMerge(write(), merge, open) },
+        replaces: true,
+      };
+    }
     const destroys = Boolean(news) && isNull;
     const label = answer.warning ? 'Save anyway' : 'Save';
+    const replaced = h('p', {}, `This replaces version ${dataVersion} of `, h('span', { class: 'path' }, path), '.');
     return {
-      content: [
-        news && notice(destroys ? 'warning' : 'info', news),
-        h('p', {}, `This replaces version ${dataVersion} of `, h('span', { class: 'path' }, path), '.'),
-        answer.warning && notice('bad', sentence(answer.warning)),
-        diff(answer.diff, 'Changes'),
-      ],
-      action: { label: destroys ? 'Remove their value' : label, destroys: destroys || Boolean(answer.warning), run: (open) => orMerge(write(), merge, open) },
+      content: [news, replaced, changes],
+      action: {
+        label: destroys ? 'Remove their value' : label,
+        destroys: destroys || Boolean(answer.warning),
+        run: (open) => recover(write(), open),
+      },
     };
   }
 
@@ -86,20 +103,24 @@ export function review(draft, saved, merged) {
     const cause = whatHappened(base, latest);
     if (draft.isNull && !base.value.null) {
       rebase(latest, textOf(latest), true);
-      return preview(signal, `${cause} Null would remove their value.`);
+      return preview(signal, [notice('warning', `${cause} Null would remove their value.`)]);
     }
     const body = { base: textOf(base), mine: draft.text, theirs: textOf(latest), byMembers: base.value.view.format !== 'hex' };
-    const { sections, members } = await call('post', '/api/v1/merge/text', { body, signal });
-    const show = (/** @type {string} */ text, /** @type {string} */ news, /** @type {AbortSignal} */ open) => {
+    const { sections, members, theirChange } = await call('post', '/api/v1/merge/text', { body, signal });
+    const show = (/** @type {string} */ text, /** @type {Leaf[]} */ news, /** @type {AbortSignal} */ open) => {
       rebase(latest, text, latest.value.null && text === '');
       return preview(open, news);
     };
     if (!members) {
-      return resolve({ sections, cause, text: String, inOrder: true, next: (lines, news, open) => show(lines.join('\n'), news, open), again: merge }, signal);
+      return resolve({
+        sections, cause, theirChange, text: String, inOrder: true, again: merge,
+        next: (lines, news, open) => show(lines.join('\n'), news, open),
+      }, signal);
     }
     return resolve({
       sections: members.conflicts.map((conflict) => ({ items: [], conflict })),
       cause,
+      theirChange,
       text: String,
       inOrder: false,
       // The commas depend on the choices, so the console joins the text.
@@ -122,22 +143,18 @@ export function review(draft, saved, merged) {
   }
 
   /**
-   * @param {unknown} error
-   * @returns {Step}
+   * Runs a step of the save. It merges if the znode has changed, and offers to create one that was deleted.
+   * @param {Promise<Step | void>} attempt
+   * @param {AbortSignal} signal
    */
-  function offerToCreate(error) {
-    const { base: { acl, ephemeral, value: { view } }, text, isNull } = draft;
-    if (!hasCode(error, 'NoNode') || ephemeral) throw error;
-    const run = async () => {
-      await call('post', '/api/v1/znode', { body: { path, text: isNull ? null : text, view, acl } });
-      toast(`Created ${path}.`);
-      saved();
-    };
-    return {
-      content: notice('warning', `Someone deleted ${path} while you were editing. You can create it again, with your text and the ACL that it had when you began.`),
-      action: { label: 'Create it again', destroys: true, run },
-    };
+  async function recover(attempt, signal) {
+    try {
+      return await orMerge(attempt, merge, signal);
+    } catch (error) {
+      if (signal.aborted || !hasCode(error, 'NoNode') || draft.base.ephemeral || !draft.acl) throw error;
+      return orMerge(preview(signal, undefined, draft.acl), merge, signal);
+    }
   }
 
-  openDialog('Save the value', (signal) => orMerge(preview(signal), merge, signal).catch(offerToCreate), { large: true });
+  openDialog('Save the value', (signal) => recover(preview(signal), signal), { large: true });
 }

@@ -2,9 +2,11 @@
 
 // The dialogs that work on a whole subtree.
 
+import { bound } from '../api/binding.js';
 import { call, send, transfer } from '../api/client.js';
 import { Failure } from '../api/failure.js';
 import { addressOf, go } from '../frame/address.js';
+import { unsavedPaths } from '../frame/drafts.js';
 import { h } from '../lib/dom.js';
 import { plural, sentence } from '../lib/format.js';
 import { join, nameOf, parentOf } from '../lib/paths.js';
@@ -86,8 +88,11 @@ export function copy(path) {
 export function move(path) {
   const target = textInput({ value: path, required: true });
   const counters = countersField();
+  const edited = unsavedPaths(bound.owner).filter((other) => `${other}/`.startsWith(`${path}/`));
   const run = (/** @type {AbortSignal} */ open) => planStep({
     label: 'Move',
+    warning: edited.length > 0 &&
+      `Your unsaved edit of ${edited.join(', ')} will not be moved. To keep it, save it first.`,
     send: (mode, signal) => call('post', '/api/v1/move', { body: { path, target: target.value, ...counters.read(), ...mode }, signal }),
     done: () => show(target.value),
   }, open);
@@ -101,20 +106,45 @@ export function move(path) {
 export function importFile(path) {
   const file = h('input', { type: 'file', required: true });
   const target = textInput({ placeholder: path === '/' ? '/imported' : `${path}/imported` });
+  const targetField = field('Destination path', target, 'The file’s root goes here.');
+  const onchange = () => (targetField.hidden = inPlace.input.checked);
+  const inPlace = checkbox('Use the paths in the file', { onchange });
+  const destination = () => (inPlace.input.checked ? undefined : target.value || target.placeholder);
   const rules = targetRules();
   const run = (/** @type {AbortSignal} */ open) => planStep({
     label: 'Import',
-    send: (mode, signal) => call('post', '/api/v1/import', { query: { target: target.value || undefined, ...rules.read(), ...mode }, body: file.files?.[0], signal }),
-    done: () => target.value && show(target.value),
+    async send(mode, signal) {
+      const query = { target: destination(), ...rules.read(), ...mode };
+      return call('post', '/api/v1/import', { query, body: await readable(file.files?.[0]), signal });
+    },
+    done() {
+      const root = destination();
+      if (root) show(root);
+    },
   }, open);
   openDialog('Import', {
     content: [
       field('File', file, 'A paddock or zkui export.'),
-      field('Destination path', target, 'Leave it empty to use the paths in the file.'),
+      inPlace.element,
+      targetField,
       rules.fields,
     ],
     action: { label: 'Preview', run },
   });
+}
+
+/**
+ * A browser does not read a file that has changed since it was chosen. An upload reports that as a network failure.
+ * @param {File | undefined} file
+ */
+async function readable(file) {
+  try {
+    await file?.slice(0, 1).arrayBuffer();
+    return file;
+  } catch {
+    const message = 'the file has changed since you chose it, or cannot be read, so nothing was written';
+    throw new Failure({ code: 'BadRequest', message, hint: 'Choose it again.' });
+  }
 }
 
 /** @param {string} path */
@@ -149,7 +179,8 @@ export function exportFile(path) {
     h('a', { href, download: `${nameOf(path) || 'root'}.${format === 'json' ? 'json' : 'txt'}` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
     const warning = response.headers.get('X-Warning');
-    return warning ? { content: [h('p', {}, 'The file is saved.'), notice('warning', sentence(warning))] } : toast(`Exported ${path}.`);
+    if (!warning) return toast(`Exported ${path}.`);
+    return { content: [h('p', {}, 'The file is saved.'), notice('warning', sentence(decodeURIComponent(warning)))] };
   }
 
   openDialog(`Export ${path}`, { content: [field('File format', form, 'Ephemeral znodes are skipped.'), withACL.element], action: { label: 'Export', run } });

@@ -64,9 +64,12 @@ export function valueCard({ writable }, path, read) {
       select(labels, value.view[name] ?? '', {
         'aria-label': label, 'data-key': name, onchange: (/** @type {{target: HTMLSelectElement}} */ event) => choose({ [name]: event.target.value }),
       });
+    const setFormat = (/** @type {string} */ format) => choose({ format });
     refill(tools,
+      value.size === 0 && writable &&
+        segments('Format', { text: 'Text', hex: 'Hex' }, value.view.format ?? 'text', setFormat),
       value.size > 0 && [
-        segments('Format', formats, value.view.format ?? 'text', (format) => choose({ format })),
+        segments('Format', formats, value.view.format ?? 'text', setFormat),
         menu('charset', 'Character set', charsets),
         menu('packing', 'Compression', packings),
         iconButton('copy', 'Copy the value', () => copyText(znode?.value.text ?? '', 'value')),
@@ -84,6 +87,7 @@ export function valueCard({ writable }, path, read) {
     }
     if (znode) drafts.set(key, { base: znode, chosen: { ...chosen }, text: textOf(znode), isNull: znode.value.null });
     draw();
+    read(); // for the draft's ACL
     body.querySelector('textarea')?.focus();
   }
 
@@ -147,6 +151,8 @@ export function valueCard({ writable }, path, read) {
     /** @param {Schemas['TreeZnode'] | undefined} latest Absent if the znode cannot be read. */
     show(latest) {
       znode = latest;
+      const draft = drafts.get(key);
+      if (draft && latest) draft.acl = latest.acl;
       draw();
       if (!editsNext || latest?.value.view.charset !== chosen.charset) return;
       editsNext = false;

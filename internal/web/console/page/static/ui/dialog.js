@@ -14,6 +14,7 @@ import { loading, notice } from './states.js';
  * @typedef {object} Step
  * @property {Child} content
  * @property {Action} [action] Without one, the dialog can only be closed.
+ * @property {Action[]} [others] Alternatives to the action.
  * @property {boolean} [replaces] The step before it is out of date, so Back does not lead there.
  */
 
@@ -84,7 +85,7 @@ export function openDialog(title, first, options = {}) {
 
   /** @param {HTMLElement} [problem] */
   function show(problem) {
-    const { content, action } = steps.at(-1) ?? {};
+    const { content, action, others = [] } = steps.at(-1) ?? {};
     const cancel = button(action ? 'Cancel' : 'Close', close);
     const back = steps.length > 1 && button('Back', () => {
       steps.pop();
@@ -92,7 +93,9 @@ export function openDialog(title, first, options = {}) {
     });
     const submit = action && h('button', { class: `button ${action.destroys ? 'destroy' : 'primary'}` }, action.label);
     fill(body, problem, content);
-    fill(footer, back, cancel, submit);
+    const alternatives = others.map(({ label, destroys, run }) =>
+      button(label, () => advance(run), { kind: destroys ? 'danger' : undefined }));
+    fill(footer, back, cancel, alternatives, submit);
     const input = body.querySelector('[autofocus]') ?? body.querySelector('input, select, textarea');
     (input instanceof HTMLElement ? input : submit && !action.destroys ? submit : cancel).focus();
     problem?.scrollIntoView({ block: 'nearest' });
@@ -130,6 +133,15 @@ export function openDialog(title, first, options = {}) {
     event.preventDefault();
     event.stopPropagation();
   }, { capture: true });
+  // Escape also closes a menu or an input method, so the first one must not discard a typed value.
+  let hasNewText = false;
+  body.addEventListener('input', ({ target }) => (hasNewText ||= target instanceof HTMLTextAreaElement));
+  dialog.addEventListener('cancel', (event) => {
+    if (!hasNewText || form.ariaBusy) return;
+    event.preventDefault();
+    hasNewText = false;
+    show(notice('warning', 'Press Escape again to discard what you typed.'));
+  });
   dialog.addEventListener('close', close, { signal: open.signal });
   window.addEventListener('popstate', close, { signal: open.signal });
   dialogs.add(self);
