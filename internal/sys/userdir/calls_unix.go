@@ -131,6 +131,31 @@ func (p *place) openDir() (*os.File, error) {
 	return os.NewFile(uintptr(fd), p.path()), nil
 }
 
+// findOwner sets r.give. Root may change anything below r, so a user's link must lead to that user's own directory.
+func (r *Root) findOwner() error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	opened, err := r.Stat(".")
+	if err != nil {
+		return err
+	}
+	return pathError("open", r.Name(), at(r.Name()+"/.", false, func(p *place) error {
+		dir, err := p.openDir()
+		if err != nil {
+			return err
+		}
+		defer dir.Close()
+		if checked, err := dir.Stat(); err != nil || !os.SameFile(opened, checked) {
+			return fmt.Errorf("it has just been replaced: %w", ErrUnsafe)
+		}
+		if owner := accountOf(&p.dirStat); owner.uid != 0 {
+			r.give = owner.give
+		}
+		return p.check(func(u account) bool { return u.uid == p.dirStat.Uid })
+	}))
+}
+
 // change makes a call that creates, replaces or removes the name at p.
 func (p *place) change(call func() error) error {
 	if err := p.checkChange(); err != nil {

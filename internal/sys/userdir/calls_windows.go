@@ -21,6 +21,8 @@ func (Writer) OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error
 // Mkdir is os.Mkdir.
 func (Writer) Mkdir(name string, perm fs.FileMode) error { return os.Mkdir(name, perm) }
 
+func (*Root) findOwner() error { return nil }
+
 // CheckUser returns nil.
 func (Writer) CheckUser() error { return nil }
 

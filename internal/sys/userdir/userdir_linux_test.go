@@ -94,6 +94,22 @@ var calls = map[string]func(dir string) error{
 	"remove":     func(dir string) error { return Remove(dir + "/secret") },
 	"remove all": func(dir string) error { return RemoveAll(dir + "/secret") },
 	"set time":   func(dir string) error { return SetTime(dir+"/secret", time.Unix(1, 0)) },
+	"root":       fillRoot,
+}
+
+func fillRoot(dir string) error {
+	r, err := OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return errors.Join(r.NewDir("d"), r.NewFile("d/f", nil))
+}
+
+func TestRootCreatesForTheUserOfItsDirectory(t *testing.T) {
+	enterHost(t)
+	must(t, fillRoot("home"))
+	wantOwner(t, alice, "home/d", "home/d/f")
 }
 
 func TestEveryCallChecksLinks(t *testing.T) {
