@@ -361,6 +361,19 @@ write_export_list_unknown() {
 	paddock export --from unknown /app >"$out/list-unknown.json"
 }
 
+# Both formats record the patterns.
+write_export_exclude() {
+	cd "$work"
+	serve one --port "${Z#*:}" --data-dir exclude
+	wait_for serves
+	printf '%s\n' "create /shop top" "create -p /shop/db/host db1" "create /shop/db/password hidden" \
+		"create /shop/secrets hidden" | cli -stop-on-error
+	cli export --no-counters --exclude secrets --exclude '**/password' /shop "$out/exclude.json"
+	cli export --no-counters --exclude secrets --exclude '**/password' /shop --dir directory
+	store directory directory
+	stop one
+}
+
 for part in "${@:3}"; do
 	"write_$part"
 done

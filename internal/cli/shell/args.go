@@ -26,7 +26,8 @@ func (e unknownOption) Error() string { return "Unrecognized option: " + e.word 
 // arguments holds a command's positional words and its options.
 type arguments struct {
 	words  []string
-	values map[byte]string // options given; "" for those without a value
+	values map[byte]string   // options given; "" for those without a value
+	all    map[byte][]string // each value of an option that is repeated
 
 	beforeDashes int // words before "--"; 0 without it
 }
@@ -36,7 +37,7 @@ type arguments struct {
 // follow its letter: "-sR", "-v0". "--" ends the options; "-" and negative numbers are plain
 // words.
 func parseArgs(spec string, args []string) (*arguments, error) {
-	a := &arguments{values: map[byte]string{}}
+	a := &arguments{values: map[byte]string{}, all: map[byte][]string{}}
 	for i := 0; i < len(args); i++ {
 		w := args[i]
 		if w == "--" {
@@ -66,7 +67,7 @@ func parseArgs(spec string, args []string) (*arguments, error) {
 			} else if !strings.ContainsRune("-0123456789", rune(value[0])) {
 				return nil, unknownOption{w, len(a.words) > 0}
 			}
-			a.values[letter] = value
+			a.values[letter], a.all[letter] = value, append(a.all[letter], value)
 			break
 		}
 	}

@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 
 // runDiff prints nothing if the live tree is as the file has it.
 func runDiff(ctx context.Context, s *shell, a *arguments) error {
-	d, err := s.parseFile(ctx, "read", a.word(0))
+	d, err := s.readSource(ctx, "read", a, max(maxEntry, int64(s.login.MaxRequest())))
 	if err != nil {
 		return err
 	}
@@ -81,11 +82,38 @@ func (s *shell) printDifference(diff *subtree.Difference) {
 			if data.Note != "" {
 				fmt.Fprintln(s.out, " ", data.Note)
 			}
+			s.printLineEnds(diff.LiveData, diff.WantData)
 		}
 	}
 	if diff.ACL {
 		s.printLines("acl ", value.CompareLines(aclText(diff.LiveACL), aclText(diff.WantACL)))
 	}
+}
+
+// printLineEnds shows a difference that the lines hide.
+func (s *shell) printLineEnds(live, want []byte) {
+	if a, b := lineEnds(live), lineEnds(want); a != b && a != "" && b != "" {
+		fmt.Fprintf(s.out, "  line ends: %s live, %s in the file\n", a, b)
+	}
+}
+
+// lineEnds names the kinds of line ends in a text. It returns "" for compressed data.
+func lineEnds(data []byte) string {
+	if value.Open(data, value.View{Format: value.Text}).Packing != value.Plain {
+		return ""
+	}
+	var kinds []string
+	crlf := bytes.Count(data, []byte("\r\n"))
+	if bytes.Count(data, []byte("\n")) > crlf {
+		kinds = append(kinds, "LF")
+	}
+	if crlf > 0 {
+		kinds = append(kinds, "CRLF")
+	}
+	if bytes.Count(data, []byte("\r")) > crlf {
+		kinds = append(kinds, "CR")
+	}
+	return strings.Join(kinds, " and ")
 }
 
 func (s *shell) printLines(label string, lines []value.Line) {

@@ -5,6 +5,7 @@ package subtree
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"paddock/internal/security/acl"
 	"paddock/zk"
@@ -32,6 +33,7 @@ type doubtful struct {
 
 	uprooted Some // pruning deletes the path of the source
 	emptied  Some // the children of another target, if pruning deletes all
+	unfilled Some // below an empty folder, such as a volume that is not mounted
 }
 
 func (d *doubtful) concerns() (list []Concern) {
@@ -45,7 +47,8 @@ func (d *doubtful) concerns() (list []Concern) {
 	add(d.published, false, "anyone could read %s, which the source closes (create it with its ACL first)")
 	const hint = " (the target is the subtree's new path, not its parent)"
 	add(d.uprooted, false, "pruning would delete %s, from which the file was exported"+hint)
-	if d.uprooted.Count == 0 {
+	add(d.unfilled, false, "pruning would delete %s, where the directory has an empty folder")
+	if d.uprooted.Count+d.unfilled.Count == 0 {
 		add(d.emptied, false, "pruning would delete every child of the target: %s"+hint)
 	}
 	return list
@@ -109,13 +112,20 @@ func (p *Copy) publishes(ctx context.Context, s *slot) bool {
 	return acl.IsPublic(s.acl) && !isProtected
 }
 
-// notePruned records a surplus znode if its deletion suggests that the user has named the parent of the target.
-func (p *Copy) notePruned(c *comparison, n *Node) {
+// notePruned records a surplus znode if its deletion suggests that the user has named the parent of the target, or
+// that files are missing. isTop says that n is a child of the target, or of a znode that stays for an excluded one.
+func (p *Copy) notePruned(c *comparison, n *Node, isTop bool) {
 	root := c.d.Root
 	if n.Depth > 0 && (n.Path == root || p.site.full(n.Path) == root) {
 		p.uprooted.Add(n.Path)
 	}
-	if n.Depth == 1 && root != p.site.full(c.target) {
+	if isTop && root != p.site.full(c.target) {
 		p.emptied.Add(n.Path)
+	}
+	if c.d.dir {
+		above := ancestorsOf("/" + relative(c.target, n.Path))
+		if slices.ContainsFunc(above, func(at string) bool { return c.d.emptyFolders[at] }) {
+			p.unfilled.Add(n.Path)
+		}
 	}
 }

@@ -2,7 +2,7 @@
 
 // Package subtree reads, stores and writes whole subtrees through a client.
 //
-// [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats.
+// [Walk] visits the znodes. [Load] makes a [Dump] of them, which has two file formats and can be a directory.
 // [NewCopy] compares a Dump with a server, and plans the difference, which [Diff] only reports.
 // A large Dump or Copy lies in a
 // temporary file until its Close. A [Plan] is the one writer
@@ -40,6 +40,7 @@ type Node struct {
 	Data     []byte
 	ACL      []zk.ACL
 	Children []string // sorted; nil on the last level
+	Skipped  []string // the children that Reading.Skip has taken out of those
 	Depth    int      // 0 for the root
 	Last     bool     // no sibling follows
 	Denied   error    // not nil if the session may not read the znode
@@ -53,6 +54,8 @@ type Reading struct {
 	ParentACL bool // the ACL of each znode that has children
 	Watch     bool // sets a watch with each list of children; it excludes Data
 	Levels    int  // 1 is only the root; 0 is no limit
+
+	Skip func(path string) bool // if not nil, it names subtrees that are not even read; calls are concurrent
 }
 
 // Walk visits root and the znodes below it, depth first and in the order of their names. It

@@ -45,7 +45,9 @@ type entry struct {
 	children *dir  // nil if there are none
 }
 
-func (e *entry) size() int { return len(e.node.Data) + nameBytes*len(e.node.Children) }
+func (e *entry) size() int {
+	return len(e.node.Data) + nameBytes*(len(e.node.Children)+len(e.node.Skipped))
+}
 
 // walkAll is like Walk for several roots, which share round trips.
 func walkAll(ctx context.Context, c *zk.Client, roots []string, r Reading, visit func(*Node) error) error {
@@ -196,10 +198,27 @@ func (w *walker) readEntry(ctx context.Context, d *dir, name string) entry {
 	if d.parent != nil && errors.Is(e.err, zk.ErrNoAuth) {
 		n.Denied, e.err = e.err, nil
 	}
+	size := listBytes(n.Children)
+	if w.Skip != nil {
+		n.skip(w.Skip)
+	}
 	if len(n.Children) > 0 {
-		e.children = &dir{parent: n, unread: n.Children, listBytes: listBytes(n.Children)}
+		e.children = &dir{parent: n, unread: n.Children, listBytes: size}
 	}
 	return e
+}
+
+// skip moves some of n.Children to n.Skipped.
+func (n *Node) skip(isSkipped func(path string) bool) {
+	all := n.Children
+	n.Children = all[:0]
+	for _, name := range all {
+		if isSkipped(Join(n.Path, name)) {
+			n.Skipped = append(n.Skipped, name)
+		} else {
+			n.Children = append(n.Children, name)
+		}
+	}
 }
 
 // read fills n. Its Stat comes with the data, so the version is that of the data.

@@ -22,28 +22,18 @@ import (
 // The web interface zkui (github.com/DeemOpen/zkui) has a line "/parent=name=value" for each
 // leaf. Its only escape is \n in a value. "-/path" deletes a znode, and "#" begins a comment.
 
-// ErrNoACLs means that a format would drop the protection of a znode.
-var ErrNoACLs = errors.New("the format of zkui has no ACLs")
-
 // CheckZkui returns an error if the format cannot hold a znode. It warns of the counters that it drops.
 func (d *Dump) CheckZkui() error {
-	var lost Some
-	err := d.each(func(z *Znode, children int32) error {
+	err := d.znodes.Each(func(z *Znode) error {
 		if err := z.fitsZkui(); err != nil {
 			return fmt.Errorf("%s: %w", z.Path, err)
 		}
-		if z.Counter > children && !d.NoCounters {
-			lost.Add(z.Path)
-		}
 		return nil
 	})
-	if err == nil && d.dependent.Count > 0 {
-		err = fmt.Errorf("%s is closed by an ancestor's ACL: %w", d.dependent.First, ErrNoACLs)
+	if err != nil {
+		return err
 	}
-	if lost.Count > 0 {
-		d.Warnings = append(d.Warnings, "the format of zkui has no sequence counters, so numbers can repeat after an import: "+lost.String())
-	}
-	return err
+	return d.checkPlain("the format of zkui", func(list []zk.ACL) bool { return slices.Equal(list, zk.OpenACL) })
 }
 
 // WriteZkui writes the leaves, and the other znodes that have data. Call CheckZkui first.
@@ -67,8 +57,6 @@ func (z *Znode) fitsZkui() error {
 		return errors.New("the format of zkui has no data for the root")
 	case !utf8.Valid(z.Data) || bytes.ContainsRune(z.Data, '\r') || bytes.Contains(z.Data, []byte(`\n`)):
 		return errors.New(`the format of zkui cannot hold binary data, a carriage return or the text \n`)
-	case z.ACL != nil && !slices.Equal(z.ACL, zk.OpenACL):
-		return ErrNoACLs
 	}
 	return nil
 }
