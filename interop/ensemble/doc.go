@@ -13,8 +13,8 @@
 //	verdict_test.go    checks that every server has each acknowledged write once, that
 //	                   trees and digests are equal, and that no session was lost
 //
-// TestApplications, TestClickHouseReplication, TestApplicationRecovery, TestApplicationIsolation and TestSecuringKafka
-// run real applications on an ensemble:
+// TestApplications, TestClickHouseReplication, TestApplicationRecovery, TestApplicationIsolation, TestSecuringKafka
+// and TestSolrConfigsets run real applications on an ensemble:
 //
 //	adapters_test.go   says how to start each application, and how to read its logs
 //	site_test.go       runs the application's daemons and its workload, and checks the work
