@@ -98,17 +98,8 @@ func (c *client) age() error {
 func (c *client) writeBusy(n int) error {
 	batch := slices.Repeat(buffer{}.set(1, busyPath, make([]byte, 100)), agedBatch)
 	for range n / agedBatch {
-		if err := c.write(batch); err != nil {
+		if err := c.callAll(batch, agedBatch); err != nil {
 			return err
-		}
-		for range agedBatch {
-			frame, err := c.receive()
-			if err != nil {
-				return err
-			}
-			if err := replyError(frame); err != nil {
-				return err
-			}
 		}
 	}
 	return nil

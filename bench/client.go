@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -26,6 +27,7 @@ var errRefused = errors.New("the server refused the session")
 // have the same xid. It prepares loads and probes servers.
 type client struct {
 	conn    net.Conn
+	in      *bufio.Reader // of conn
 	session session
 	timeout time.Duration // of one request
 }
@@ -49,7 +51,7 @@ func dialWith(addr string, handshake buffer, timeout time.Duration) (*client, er
 
 // open makes the handshake. It closes conn if that fails.
 func open(conn net.Conn, handshake buffer, timeout time.Duration) (*client, error) {
-	c := &client{conn: conn, timeout: timeout}
+	c := &client{conn: conn, in: bufio.NewReader(conn), timeout: timeout}
 	frame, err := c.exchange(handshake)
 	if c.session = parseSession(frame); err == nil && c.session.id == 0 {
 		err = errRefused
@@ -77,7 +79,7 @@ func (c *client) write(request buffer) error {
 
 func (c *client) receive() ([]byte, error) {
 	var length [4]byte
-	if _, err := io.ReadFull(c.conn, length[:]); err != nil {
+	if _, err := io.ReadFull(c.in, length[:]); err != nil {
 		return nil, err
 	}
 	n := getInt(length[:])
@@ -85,7 +87,7 @@ func (c *client) receive() ([]byte, error) {
 		return nil, fmt.Errorf("a reply of %d bytes", n)
 	}
 	frame := make([]byte, n)
-	_, err := io.ReadFull(c.conn, frame)
+	_, err := io.ReadFull(c.in, frame)
 	return frame, err
 }
 

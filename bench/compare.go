@@ -171,7 +171,7 @@ func (c *comparison) runPhase(ctx context.Context, p phase) {
 		}
 		for range cmp.Or(c.rounds, rounds) {
 			for _, s := range running {
-				if s.kind&sc.kinds == 0 || ctx.Err() != nil {
+				if s.kind&sc.kinds == 0 || sc.kinds&needsTools != 0 && s.tool() == nil || ctx.Err() != nil {
 					continue
 				}
 				if metrics, err := sc.run(s, c.duration); c.check(s, sc.name, err) {

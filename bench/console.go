@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,7 +84,13 @@ func startWithTree(s *system, znodes int) error {
 
 // startConsole starts a console for the first server of s. The caller must call kill.
 func startConsole(s *system, size consoleSize, flags ...string) (*console, error) {
-	cmd := child(s.ctx, append([]string{"paddock", "console", "--server", s.addrs()[0], "--listen", "127.0.0.1:0"}, flags...)...)
+	return startConsoleOf([]string{"paddock"}, s, size, flags...)
+}
+
+// startConsoleOf is like startConsole for another build.
+func startConsoleOf(tool []string, s *system, size consoleSize, flags ...string) (*console, error) {
+	words := []string{"console", "--server", s.addrs()[0], "--listen", "127.0.0.1:0"}
+	cmd := child(s.ctx, slices.Concat(tool, words, flags)...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ func main() {
 	commands := map[string]func([]string) error{
 		"table": tableMain, "compare": compareMain, "regress": regressMain, "failover": failoverMain, "calm": calmMain,
 		"console": consoleMain, "streams": streamsMain, "tools": toolsMain, "flood": floodMain, "leaks": leaksMain, "steady": steadyMain, "load": loadMain, "echo": echoMain,
-		"delays": delaysMain,
+		"delays": delaysMain, "history": historyMain,
 	}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
 		fmt.Fprintf(os.Stderr, "usage: bench/run COMMAND [-h]; the commands are %s\n", names(commands))

@@ -79,7 +79,7 @@ func (r *row) isCost() bool {
 	case serverCPU, p99, allocatedBytes, allocatedObjects:
 		return true
 	}
-	return strings.Contains(r.name, "memory") || strings.Contains(r.name, "restart")
+	return strings.HasPrefix(r.name, toolCPU) || strings.Contains(r.name, "memory") || strings.Contains(r.name, "restart")
 }
 
 // writeVerdicts writes a row for each cost, and returns an error that names those that are worse.

@@ -29,6 +29,7 @@ type metric struct {
 const (
 	throughput = "throughput"
 	serverCPU  = "server CPU"
+	toolCPU    = "CPU time of " // a prefix
 	p99        = "p99"
 	otherCores = "other programs"
 )

@@ -31,6 +31,9 @@ func (p phase) takesMixtures() bool { return p.servers == ensembleSize && !p.inZ
 // regressZnodes is few enough for regress to fill its trees again in each round.
 const regressZnodes = 250_000
 
+// regressWrites is the same for its logs.
+const regressWrites = 400_000
+
 // In a name, N×M is N connections with M requests in flight on each.
 var (
 	read            = onAll("read 50×1", load.Spec{Workload: "read"})
@@ -148,6 +151,7 @@ var sets = map[string][]phase{
 		{1, 1, []scenario{readDeep, writeAlone, write, writeDeep, createDelete, multi, smallClickHouse}},
 		{1, 1, []scenario{overTLS(readDeep)}},
 		{0, 1, []scenario{recovery(regressZnodes)}},
+		{0, 1, historyScenarios(regressWrites)},
 		{3, 1, []scenario{mixed, write, writeDeep, multi, away(regressZnodes, time.Second)}},
 		{3, 1, []scenario{allocations(100_000)}}, // in its own phase, because it enables the admin server
 	},

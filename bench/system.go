@@ -39,6 +39,7 @@ const (
 	needsRehearsal  // likewise: its servers warm up with the scenario itself
 	needsLargeHeap  // likewise: its data would nearly fill the usual heap of a JVM
 	needsManyRounds // likewise: it runs manyRounds times
+	needsTools      // likewise: it runs paddock's commands
 )
 
 // A system is a program under test, with the servers of it that are running.
