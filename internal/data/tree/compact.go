@@ -133,5 +133,6 @@ func (t *Tree) move(from, to Ref) {
 		delete(set, from)
 		set[to] = struct{}{}
 	}
+	t.lists.forget(from)
 	t.nodes.release(from)
 }

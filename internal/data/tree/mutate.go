@@ -100,6 +100,7 @@ func (t *Tree) remove(r Ref, pathLen int) {
 	t.dropACLOf(n)
 	t.hold(n, -Holds(n.bytes()))
 	t.release(n.block, n.bytes())
+	t.lists.forget(r)
 	t.nodes.release(r)
 }
 

@@ -15,6 +15,7 @@ import (
 // link makes r the last child of p, which is kept.
 func (t *Tree) link(p *node, r Ref) {
 	n := t.nodes.node(r)
+	t.lists.forget(n.parent)
 	if n.nextSib = 0; p.firstChild == 0 {
 		p.firstChild, n.prevSib = r, r
 		return
@@ -28,6 +29,7 @@ func (t *Tree) link(p *node, r Ref) {
 // unlink takes r out of the children of p, which is kept.
 func (t *Tree) unlink(p *node, r Ref) {
 	n := t.nodes.node(r)
+	t.lists.forget(n.parent)
 	t.nodes.node(cmp.Or(n.nextSib, p.firstChild)).prevSib = n.prevSib
 	if p.firstChild == r {
 		p.firstChild = n.nextSib

@@ -22,6 +22,7 @@ import (
 	"hash/maphash"
 	"math"
 	"sync/atomic"
+	"weak"
 
 	"paddock/internal/data/datalimit"
 	"paddock/proto"
@@ -52,6 +53,7 @@ type Tree struct {
 	quotas     map[uint64]struct{} // by quotaKey
 	snaps      []*Snapshot         // being written
 	past       past
+	lists      childLists
 	sums       Digester
 	age        uint32 // incremented when the tree is cleared or closed
 	moves      uint32 // incremented when znodes get other Refs
@@ -115,6 +117,7 @@ func (t *Tree) clear(count int) {
 	t.mayShrink.Store(false)
 	t.age++
 	t.past.forget()
+	t.lists.byParent = map[Ref]weak.Pointer[ChildList]{}
 	t.snaps = nil
 	t.index, t.acls = newIndex(&t.mem, count), newACLs()
 	t.sessions = map[int64]int32{}

@@ -202,12 +202,16 @@ const whyReplaced = "the server's data was replaced during a long read"
 // the response. The response shows the tree as it is now, even though writes continue.
 func (c *Client) beginLongRead(v *viewer, req request, h reply.Header) func() {
 	slot, longView, build, size, latencies := c.out.Hold(), v.View.LongView(), v.Build, v.Size, v.latencies(c.srv)
-	began, shared := v.opened, v.Shared
+	began, share := v.opened, v.Shared
 	req.body = bytes.Clone(req.body) // for top and the slow log; the caller reuses its buffer
 	return func() {
 		defer longView.Close()
 		req, h := req, h // local copies avoid two heap allocations
-		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)-len(shared)))
+		var shared reply.Shared
+		if share != nil {
+			shared = share(longView)
+		}
+		frame, code, ok := build(longView, c.srv.budget.NewFrame(int(size)-len(shared.Bytes)))
 		if !ok {
 			c.out.Discard()
 			c.link.Hangup(whyReplaced)

@@ -258,9 +258,10 @@ func TestLargeRepliesAskForTheirSize(t *testing.T) {
 }
 
 // Unread replies take at most their own size, which is what the budget counts, and leave no garbage.
+// They share a value with the tree, and a list with each other.
 func TestUnreadRepliesLeaveNoGarbage(t *testing.T) {
 	const size, count = 100_000, 10
-	for op, copied := range map[proto.OpCode]uint64{proto.OpGetChildren: size * count, proto.OpGetData: 0} {
+	for op, copied := range map[proto.OpCode]uint64{proto.OpGetChildren: size, proto.OpGetData: 0} {
 		w := newRig(t, nil).connect()
 		w.ask(proto.OpCreate, &proto.Create{Path: "/large", Data: make([]byte, size), ACL: everyone})
 		w.ask(proto.OpCreate, &proto.Create{Path: "/large/" + strings.Repeat("n", size), ACL: everyone})

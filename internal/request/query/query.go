@@ -62,8 +62,9 @@ type Read struct {
 	Size  int64 // of the reply's record, roughly
 	Build Builder
 
-	// Shared, if not nil, is a read-only value that goes, with its length, before what Build appends. Size includes it.
-	Shared []byte
+	// Shared, if not nil, returns the record's first field, which goes before what Build appends. Size includes it.
+	// If the long view has ended, Build reports that.
+	Shared func(m *tree.LongView) reply.Shared
 
 	Traffic meter.Traffic // the caller flushes it
 

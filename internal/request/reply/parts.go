@@ -45,26 +45,36 @@ func (q *Queue) FillLast(s *Slot, part []byte, h *Header, frameLen int) {
 	q.fill(s, &Buffer{Bytes: part})
 }
 
-// FillShared is like Fill, but a non-nil shared is inserted as the record's first field, without being copied.
-// Nobody may modify it. The budget counts it in full for each queue, because any of them may be its last holder.
-func (q *Queue) FillShared(s *Slot, frame, shared []byte, h *Header) {
-	if shared == nil {
+// Shared is a buffer or a vector that several responses contain. Nobody may modify it. The zero value is no field.
+type Shared struct {
+	Count int // of the bytes or elements
+	Bytes []byte
+}
+
+// FillShared is like Fill, but inserts shared as the record's first field. A large one is not copied.
+// The budget counts it in full for each queue, because any of them may be its last holder.
+func (q *Queue) FillShared(s *Slot, frame []byte, shared Shared, h *Header) {
+	if shared.Bytes == nil {
 		q.Fill(s, frame, h)
 		return
 	}
 	frameLen := FrameLen(frame, shared)
-	head := h.Start(nil, frameLen-HeaderLen)
-	q.AddPart(s, binary.BigEndian.AppendUint32(head, uint32(len(shared))))
-	q.addPart(s, &Buffer{Bytes: shared, shared: true})
+	head := binary.BigEndian.AppendUint32(h.Start(nil, frameLen-HeaderLen), uint32(shared.Count))
+	if frameLen <= Small { // a copy costs less than a write for each part
+		q.FillLast(s, slices.Concat(head, shared.Bytes, frame[HeaderLen:]), h, frameLen)
+		return
+	}
+	q.AddPart(s, head)
+	q.addPart(s, &Buffer{Bytes: shared.Bytes, shared: true})
 	q.FillLast(s, frame[HeaderLen:], h, frameLen)
 }
 
 // FrameLen returns the number of bytes that FillShared queues.
-func FrameLen(frame, shared []byte) int {
-	if shared == nil {
+func FrameLen(frame []byte, shared Shared) int {
+	if shared.Bytes == nil {
 		return len(frame)
 	}
-	return len(frame) + 4 + len(shared)
+	return len(frame) + 4 + len(shared.Bytes)
 }
 
 func (q *Queue) fill(s *Slot, b *Buffer) {

@@ -60,7 +60,7 @@ func TestSharedValueIsCountedButNeverReused(t *testing.T) {
 		q.Init(budget, 0, nil)
 		slot := q.Hold()
 		q.AddFrames([]byte("event"), nil)
-		q.FillShared(slot, append(budget.NewFrame(4), "stat"...), value, h)
+		q.FillShared(slot, append(budget.NewFrame(4), "stat"...), Shared{len(value), value}, h)
 		if budget.Used() != int64(len(want)) {
 			t.Fatalf("the budget counts %d bytes, want %d", budget.Used(), len(want))
 		}
