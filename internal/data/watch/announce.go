@@ -109,7 +109,7 @@ func (t *Table) gather(path string, hash uint32, match, consume Kind) {
 		}
 		left := old &^ consume
 		if left != old {
-			t.count(sh, old, left)
+			t.count(sh, n, s, old, left)
 		}
 		if left == 0 {
 			t.forget(s, n)

@@ -46,6 +46,9 @@ func TestBytesPerWatch(t *testing.T) {
 			if w, _, _ := table.Counts(); w != n {
 				t.Fatalf("%d watches", w)
 			}
+			if c, p, w := table.Summary(); c != tc.conns || p != tc.paths || w != n {
+				t.Fatalf("Summary = %d, %d, %d", c, p, w)
+			}
 			got := float64(heap()-before) / float64(n)
 			t.Logf("%.1f bytes a watch", got)
 			if got > tc.budget {

@@ -19,19 +19,16 @@ func (t *Table) Counts() (watches, paths, watchers int) {
 }
 
 // Summary returns the counts for the wchs command. Like wchc and wchp, it covers only the
-// data table. It walks the whole table.
+// data table. Monitors call it often, so it visits no watch.
 func (t *Table) Summary() (watchers, paths, watches int) {
-	seen := make(map[Watcher]struct{})
-	last := ""
-	t.ByPath(func(path string, w Watcher) {
-		if watches == 0 || path != last {
-			paths++
-			last = path
-		}
-		watches++
-		seen[w] = struct{}{}
-	})
-	return len(seen), paths, watches
+	for i := range t.shards {
+		sh := &t.shards[i]
+		sh.mu.Lock()
+		watches += sh.dataWatches
+		paths += sh.dataPaths
+		sh.mu.Unlock()
+	}
+	return int(t.dataWatchers.Load()), paths, watches
 }
 
 // ByPath calls yield for each path and watcher in the data table, grouped by path. It

@@ -209,6 +209,7 @@ func runHistory(t *testing.T, seed uint64) {
 		}
 		gw, gp, gc := table.Counts()
 		ww, wp, wc := m.counts()
+		checkSummary(t, table)
 		if got != want || gw != ww || gp != wp || gc != wc {
 			t.Fatalf("seed %#x, step %d: %s\ngot  %v\nwant %v\ncounts %d %d %d, want %d %d %d\nbefore: %s", seed, step,
 				log[len(log)-1], got, want, gw, gp, gc, ww, wp, wc, strings.Join(log[max(0, len(log)-30):], "\n  "))
@@ -218,4 +219,17 @@ func runHistory(t *testing.T, seed uint64) {
 		table.RemoveAll(c)
 	}
 	checkEmpty(t, table)
+}
+
+// checkSummary compares the counters of Summary with a walk of the table.
+func checkSummary(t *testing.T, table *Table) {
+	t.Helper()
+	watchers, paths, watches := map[Watcher]bool{}, map[string]bool{}, 0
+	table.ByPath(func(path string, w Watcher) {
+		watchers[w], paths[path] = true, true
+		watches++
+	})
+	if c, p, w := table.Summary(); c != len(watchers) || p != len(paths) || w != watches {
+		t.Fatalf("Summary = %d, %d, %d, want %d, %d, %d", c, p, w, len(watchers), len(paths), watches)
+	}
 }

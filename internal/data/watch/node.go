@@ -20,7 +20,8 @@ type shard struct {
 	buckets []*node // length 0 or a power of two
 	paths   int
 	watches int // pairs in the data table and pairs in the child table
-	_       [8]byte
+
+	dataPaths, dataWatches int // only of the data table
 }
 
 // node is a path with at least one watcher. The shard's lock guards it.
@@ -29,8 +30,18 @@ type node struct {
 	path string
 	hash uint32
 	only Kind         // the watch kinds of the only watcher
+	data uint24       // the watchers in the data table
 	one  *Set         // the only watcher, or
 	all  *watcherList // several
+}
+
+// A uint24 fills the padding of a node. It counts far more connections than a server can have.
+type uint24 [3]byte
+
+func (u *uint24) add(delta int) (sum int) {
+	sum = int(u[0]) + int(u[1])<<8 + int(u[2])<<16 + delta
+	*u = uint24{byte(sum), byte(sum >> 8), byte(sum >> 16)}
+	return sum
 }
 
 // watcherList holds the watchers of a path that has several. Each Set records its own

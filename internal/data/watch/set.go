@@ -6,12 +6,15 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // Set is the reverse index of one connection: the paths it watches. Embed one
 // in each connection; the zero value is ready. It belongs to one Table.
 type Set struct {
 	step uint64 // the last step that notified the owner; used by the announcing goroutine only
+
+	dataPaths atomic.Int64 // the owner's paths in the data table
 
 	mu    sync.Mutex
 	gone  bool             // the owner is closed and may get no more watches

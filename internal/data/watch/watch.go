@@ -69,6 +69,8 @@ type Table struct {
 	watchers  atomic.Int64 // Sets that are not empty
 	bytes     atomic.Int64 // see Bytes
 
+	dataWatchers atomic.Int64 // Sets with a path in the data table
+
 	// Owned by the announcing goroutine.
 	step       uint64 // number of the current step, from 1
 	recipients []*Set // the watchers to notify
@@ -116,7 +118,7 @@ func (t *Table) Add(path string, w Watcher, k Kind) {
 	}
 	old := n.kind(pos)
 	n.setKind(pos, old|k)
-	t.count(sh, old, old|k)
+	t.count(sh, n, s, old, old|k)
 }
 
 // Has reports whether the watcher has a watch of this type (1 to 5,
@@ -158,7 +160,7 @@ func (t *Table) Remove(path string, w Watcher, watcherType int32) bool {
 	if left == old {
 		return false
 	}
-	t.count(sh, old, left)
+	t.count(sh, n, s, old, left)
 	if left != 0 {
 		n.setKind(pos, left)
 		return true
@@ -180,7 +182,7 @@ func (t *Table) RemoveAll(w Watcher) bool {
 		sh := t.shard(n.hash)
 		sh.mu.Lock()
 		if pos, ok := s.lookup(n); ok { // otherwise the watch fired meanwhile
-			t.count(sh, n.kind(pos), 0)
+			t.count(sh, n, s, n.kind(pos), 0)
 			t.forget(s, n)
 			t.truncate(sh, n, n.replace(pos))
 		}
@@ -203,13 +205,31 @@ func (t *Table) forget(s *Set, n *node) {
 
 // count updates the counters when a watcher's kinds at a path change from old to now. The
 // caller holds the shard's lock.
-func (t *Table) count(sh *shard, old, now Kind) {
+func (t *Table) count(sh *shard, n *node, s *Set, old, now Kind) {
 	sh.watches += tables(now) - tables(old)
 	switch was, is := old&Recursive != 0, now&Recursive != 0; {
 	case is && !was:
 		t.recursive.Add(1)
 	case was && !is:
 		t.recursive.Add(-1)
+	}
+	switch was, is := old&dataTable != 0, now&dataTable != 0; {
+	case is && !was:
+		t.countData(sh, n, s, 1)
+	case was && !is:
+		t.countData(sh, n, s, -1)
+	}
+}
+
+// countData counts a pair that enters (1) or leaves (-1) the data table.
+func (t *Table) countData(sh *shard, n *node, s *Set, delta int) {
+	edge := max(0, delta) // the count after the first pair has entered, or the last has left
+	sh.dataWatches += delta
+	if n.data.add(delta) == edge {
+		sh.dataPaths += delta
+	}
+	if s.dataPaths.Add(int64(delta)) == int64(edge) {
+		t.dataWatchers.Add(int64(delta))
 	}
 }
 
