@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"paddock/proto"
 )
@@ -207,22 +208,22 @@ func (lv *LongView) Paths(refs []Ref) ([]string, bool) {
 }
 
 func (lv *LongView) path(r Ref) string {
-	var names [][]byte
-	size := 0
-	for r != rootRef {
-		n := lv.node(r)
-		names = append(names, lv.t.name(n))
-		size += 1 + int(n.nameLen)
-		r = n.parent
-	}
-	b := make([]byte, 0, max(size, 1))
-	for i := len(names) - 1; i >= 0; i-- {
-		b = append(append(b, '/'), names[i]...)
-	}
-	if size == 0 {
+	if r == rootRef {
 		return "/"
 	}
-	return string(b)
+	size := 0
+	for k := r; k != rootRef; k = lv.node(k).parent {
+		size += 1 + int(lv.node(k).nameLen)
+	}
+	b := make([]byte, size)
+	for k := r; k != rootRef; {
+		n := lv.node(k)
+		size -= 1 + int(n.nameLen)
+		b[size] = '/'
+		copy(b[size+1:], lv.t.name(n))
+		k = n.parent
+	}
+	return unsafe.String(&b[0], len(b))
 }
 
 // past holds the old znodes and arena blocks that open long views still need. The writer adds
