@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"zkbench/internal/load"
@@ -226,22 +227,34 @@ func measureSessions(s *system, d time.Duration, use func(*conn)) ([]metric, err
 
 // idleSessions measures n sessions that send a ping every three seconds.
 func idleSessions(n int) scenario {
-	return scenario{grouped(n) + " idle sessions", zooKeeper, func(s *system, d time.Duration) ([]metric, error) {
+	return scenario{grouped(n) + " idle sessions", zooKeeper | needsProfile, func(s *system, d time.Duration) ([]metric, error) {
 		l := newLoop()
 		defer l.close()
 		l.timeout = 9 * time.Second
 		pids := s.pids()
-		before := meter.RSS(pids...)
+		before, err := s.liveMemory()
+		if err != nil {
+			return nil, err
+		}
 		l.connect(s.addrs(), n)
 		for i, c := range l.conns { // spread the pings evenly
 			c.lastSent = l.now - l.timeout/3*time.Duration(i)/time.Duration(n)
 		}
 		l.runUntil(clock() + d/2)
 		sample := meter.Start(pids)
-		err := l.runUntil(clock() + 2*d)
+		l.runUntil(clock() + 2*d)
 		w := sample.Stop()
+		var after float64
+		var measured atomic.Bool
+		go func() { // the loop goes on, because the sessions must not expire during a slow collection
+			after, err = s.liveMemory()
+			measured.Store(true)
+		}()
+		if err := l.await(measured.Load); err != nil {
+			return nil, err
+		}
 		return []metric{
-			{"memory growth", "KiB/session", (meter.RSS(pids...) - before) / 1024 / float64(n), true},
+			{"live memory", "KiB/session", (after - before) / 1024 / float64(n), true},
 			{"idle CPU", "ms/s", w.Server * 1e3 / w.Seconds, false},
 		}, err
 	}}

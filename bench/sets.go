@@ -138,6 +138,7 @@ var sets = map[string][]phase{
 		{1, 1, []scenario{overTLS(idleSessions(2000))}},
 		{1, 3, rehearsed(read, write)}, // in their own phase, because servers with TLS require the certificate
 	},
+	"features": {{1, 3, featureScenarios()}},
 	"recovery": {{0, 1, []scenario{recovery(100_000), million}}},
 	"multi": {
 		{1, 3, []scenario{writeDeep, multi, clickHouse}},
@@ -149,6 +150,7 @@ var sets = map[string][]phase{
 	"stages-ensemble": {{3, 3, []scenario{serialStages(1_000_000)}}},
 	"regress": {
 		{1, 1, []scenario{readDeep, writeAlone, write, writeDeep, createDelete, multi, smallClickHouse}},
+		{1, 1, []scenario{listWatchers(10_000), watchSummary(500)}},
 		{1, 1, []scenario{overTLS(readDeep)}},
 		{0, 1, []scenario{recovery(regressZnodes)}},
 		{0, 1, historyScenarios(regressWrites)},

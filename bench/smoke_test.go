@@ -119,8 +119,8 @@ func TestFailedRequestsFailTheLoad(t *testing.T) {
 
 func TestScenarios(t *testing.T) {
 	for _, p := range []phase{
-		{servers: 0, scenarios: []scenario{startup, recovery(2000)}},
-		{servers: 1, scenarios: []scenario{churn, fanOut(50), idleSessions(50), amongSiblings(10), besideWatches(1000)}},
+		{servers: 0, scenarios: []scenario{startup, recovery(2000), historyScenarios(2000)[0]}},
+		{servers: 1, scenarios: []scenario{churn, fanOut(50), amongSiblings(10), besideWatches(1000)}},
 		{servers: 3, scenarios: []scenario{onSome("followers", followers, load.Spec{Workload: "read"}), failover(10), away(1000, time.Second/2)}},
 	} {
 		s := started(t, "paddock", p.servers)
@@ -135,6 +135,42 @@ func TestScenarios(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestFeatures(t *testing.T) {
+	s := started(t, "paddock", 1)
+	for _, sc := range []scenario{
+		listWatchers(600), recursiveWatchers(5), restoredWatches(5), multiRead(5), ephemeralList(5), watchSummary(5),
+	} {
+		metrics, err := sc.run(s, time.Millisecond)
+		if err != nil || !(metrics[0].value > 0) {
+			t.Errorf("%s: %v, %+v", sc.name, err, metrics)
+		}
+	}
+}
+
+// Each connection has a goroutine, whose stack alone takes 2 KiB.
+func TestIdleSessionsCountLiveMemory(t *testing.T) {
+	s, err := newSystem(t.Context(), "paddock", t.TempDir())
+	must(t, err)
+	t.Cleanup(s.stop)
+	s.hasAdmin = true
+	must(t, s.start(1))
+	metrics, err := idleSessions(200).run(s, 10*time.Millisecond)
+	if err != nil || !(metrics[0].value > 2) {
+		t.Errorf("%v, %+v", err, metrics)
+	}
+}
+
+func TestHistoryComparesOutputs(t *testing.T) {
+	wrapper := filepath.Join(t.TempDir(), "tool")
+	must(t, os.WriteFile(wrapper, []byte("[ $1 != undo ] || echo more\nexec paddock \"$@\"\n"), 0o644))
+	flags := []string{"-writes", "2000", "-rounds", "1", "-keep", t.TempDir(), "paddock"}
+	must(t, historyMain(flags))
+	err := historyMain(append(flags, "other=sh "+wrapper+" server"))
+	if err == nil || !strings.Contains(err.Error(), "other prints") {
+		t.Errorf("different output gives %v", err)
 	}
 }
 

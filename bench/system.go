@@ -161,7 +161,7 @@ initLimit=10
 syncLimit=5
 maxClientCnxns=0
 admin.enableServer=false
-4lw.commands.whitelist=srvr,mntr
+4lw.commands.whitelist=srvr,mntr,wchs
 `
 
 // start starts n servers, or those of a mixture, on empty directories and waits until all of them serve.

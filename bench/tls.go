@@ -13,7 +13,7 @@ import (
 
 // overTLS returns a scenario that runs sc on the TLS ports.
 func overTLS(sc scenario) scenario {
-	return scenario{"TLS " + sc.name, zooKeeper | needsTLS, func(s *system, d time.Duration) ([]metric, error) {
+	return scenario{"TLS " + sc.name, zooKeeper | needsTLS | sc.kinds&needsProfile, func(s *system, d time.Duration) ([]metric, error) {
 		return sc.run(s.secure(), d)
 	}}
 }

@@ -11,24 +11,29 @@ import (
 // The part of the client protocol that the loads need. A frame is a big-endian length
 // of four bytes and that many bytes of records.
 const (
-	opCreate       = 1
-	opDelete       = 2
-	opExists       = 3
-	opGetData      = 4
-	opSetData      = 5
-	opSetACL       = 7
-	opGetChildren  = 8
-	opPing         = 11
-	opGetChildren2 = 12
-	opCheck        = 13
-	opMulti        = 14
-	opError        = -1
-	opClose        = -11
+	opCreate        = 1
+	opDelete        = 2
+	opExists        = 3
+	opGetData       = 4
+	opSetData       = 5
+	opSetACL        = 7
+	opGetChildren   = 8
+	opPing          = 11
+	opGetChildren2  = 12
+	opCheck         = 13
+	opMulti         = 14
+	opMultiRead     = 22
+	opSetWatches    = 101
+	opGetEphemerals = 103
+	opAddWatch      = 106
+	opError         = -1
+	opClose         = -11
 
 	xidEvent = -1
 	xidPing  = -2
 
 	persistent          = 0
+	ephemeral           = 1
 	ephemeralSequential = 3
 
 	anyVersion = -1
