@@ -1596,7 +1596,7 @@ components:
       description: That of a dry run. With it, nothing is written unless the changes are still the same, and hit the same znodes. A plan whose warnings need consent is refused without it.
     AcceptChanges:
       type: boolean
-      description: Write even if the changes differ from those of the fingerprint's dry run. The warnings that need consent must still be the same.
+      description: Write even if the changes differ from those of the fingerprint's dry run. Its paths, its warnings about risks, and whether it deletes anything must still be the same.
     PlanLimit: { type: integer, description: Of the listed changes., minimum: 1, maximum: 2147483647, default: 200 }
     Plan:
       type: object

@@ -178,7 +178,7 @@ func (s *search) step(st step) error {
 func (s *search) sieve() *sieve {
 	switch {
 	case s.Wants != nil:
-		return &sieve{s.Wants, s.passes}
+		return &sieve{func(g change.Glimpse) bool { return s.Wants(g) || s.reader.deletesEphemeral(g) }, s.passes}
 	case tree.Contains(s.Path, "/"):
 		return nil
 	}

@@ -40,6 +40,11 @@ func (r *changeReader) changes(s step, wanted bool) []Change {
 	return nil
 }
 
+// deletesEphemeral reports whether r must see a change, or else would repeat it at the end of a session.
+func (r *changeReader) deletesEphemeral(g change.Glimpse) bool {
+	return g.Op == change.Delete && r.known.owners[g.Path] != 0
+}
+
 func namesNoZnodes(t *proto.Txn) bool { return t.Type == proto.OpCloseSession && t.Body == nil }
 
 // recall reads the ephemeral znodes at p from a snapshot and its logs, and reports whether it could.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paddock/internal/ops/history/past"
+	"paddock/internal/test/testnet"
 )
 
 // The search does not decode the transactions outside its subtree, but they still count.
@@ -25,6 +26,22 @@ func TestChangesOutsideTheSubtree(t *testing.T) {
 		s.apply(target, Options{})
 		if next := s.do(numbered(parent)).Path; next < parent+"/n-0000000002" {
 			t.Errorf("the next sequential znode is %s", next)
+		}
+	})
+}
+
+// Without its list of paths, the end of a session stands for the ephemeral znodes that the search has seen.
+func TestReleasedLockIsNotDeletedAgain(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s := newPrivateSite(t, map[string]string{"closeSessionTxn.enabled": "false"})
+		a, lock, holder := s.root+"/a", s.root+"/lock", s.anonymous()
+		s.do(create(a, ""))
+		since := s.now()
+		holder.do(ephemeral(lock), remove(lock))
+		s.do(remove(a))
+		s.must(holder.c.Close())
+		if _, until := s.deleted(a, since).Range(); until != s.c.LastZxid() {
+			t.Errorf("the range ends at %s, want %s", until, s.c.LastZxid())
 		}
 	})
 }

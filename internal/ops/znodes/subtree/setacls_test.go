@@ -29,7 +29,7 @@ func TestSetACLsReplacesOnlyWhatItRead(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
 				ctx, c := t.Context(), zktest.Start(t).Connect()
 				_, err1 := c.Multi(ctx, zk.CreateOp("/a", nil, zk.OpenACL, 0), node, lock)
-				plan, err2 := NewSetACLs(ctx, siteOf(t, c), "/a", zk.ReadACL, func(*Node) {})
+				plan, err2 := NewSetACLs(ctx, siteOf(t, c), "/a", zk.ReadACL, true, func(*Node) {})
 				errs := []error{err1, err2}
 				for _, op := range tt.meanwhile {
 					_, err := c.Async(ctx, op).Wait()
@@ -47,4 +47,31 @@ func TestSetACLsReplacesOnlyWhatItRead(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestBusyZnodeStopsNeitherACLsNorADeletion(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		ctx, c := t.Context(), zktest.Start(t).Connect()
+		flag, ignore := zk.CreateOp("/a/flag", nil, zk.OpenACL, 0), func(*Node) {}
+		_, err1 := c.Multi(ctx, zk.CreateOp("/a", nil, zk.OpenACL, 0), flag)
+		list := append(slices.Clone(zk.OpenACL), zk.ACL{Perms: zk.PermRead, Scheme: "ip", ID: "192.0.2.1"})
+		acls, err2 := NewSetACLs(ctx, siteOf(t, c), "/a", list, false, ignore)
+		if err := errors.Join(err1, err2); err != nil {
+			t.Fatal(err)
+		}
+		defer acls.Close()
+		_, err1 = c.Multi(ctx, zk.DeleteOp("/a/flag", 0), flag)
+		_, err2 = acls.Apply(ctx, progress.None)
+		deletion, err3 := NewDeletion(ctx, siteOf(t, c), []string{"/a"}, ignore)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			t.Fatal(err)
+		}
+		defer deletion.Close()
+		err1 = c.Delete(ctx, "/a/flag", 0)
+		_, err2 = deletion.Apply(ctx, progress.None)
+		_, exists, err3 := c.Exists(ctx, "/a")
+		if err := errors.Join(err1, err2, err3); err != nil || exists {
+			t.Errorf("/a exists: %t, %v", exists, err)
+		}
+	})
 }

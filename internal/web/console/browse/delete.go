@@ -3,13 +3,17 @@
 package browse
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
+	"paddock/internal/ops/progress"
 	"paddock/internal/ops/znodes/subtree"
 	"paddock/internal/sys/display"
 	"paddock/internal/web/console/api"
+	"paddock/zk"
 )
 
 type deletion struct {
@@ -66,10 +70,49 @@ func deleteSubtree(r request, b *deletion) error {
 	if p.Summary = ", with " + display.Count(size, "byte"); ephemerals > 0 {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("this deletes %s of running clients, which may lose their locks",
 			display.Count(ephemerals, "ephemeral znode")))
+		p.passing = p.Warnings
+	}
+	var job applier = plan
+	if b.AcceptChanges {
+		job = persistentDeletion{plan, r.Site(r.client), roots}
 	}
 	return r.carryOut(p, func() error {
-		return r.write(plan, "Start the deletion again to preview the remaining znodes.")
+		return r.write(job, "Start the deletion again to preview the remaining znodes.")
 	})
+}
+
+// A persistentDeletion also deletes what other clients create meanwhile.
+type persistentDeletion struct {
+	*subtree.Copy
+	site  *subtree.Site
+	roots []string
+}
+
+// deletionRounds bounds the further plans. Each has only what is left, so it is quick.
+const deletionRounds = 10
+
+func (d persistentDeletion) Apply(ctx context.Context, line progress.Reporter) (int, error) {
+	done, err := d.Copy.Apply(ctx, line)
+	for round := 0; round < deletionRounds && subtree.Overtaken(err); round++ {
+		err = nil
+		for _, root := range d.roots {
+			n, failure := d.deleteRest(ctx, root, line)
+			done, err = done+n, cmp.Or(err, failure)
+		}
+	}
+	return done, err
+}
+
+func (d persistentDeletion) deleteRest(ctx context.Context, root string, line progress.Reporter) (int, error) {
+	rest, err := subtree.NewDeletion(ctx, d.site, []string{root}, func(*subtree.Node) {})
+	if errors.Is(err, zk.ErrNoNode) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer rest.Close()
+	return rest.Apply(ctx, line)
 }
 
 // changeOf describes a write that takes any value of n.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"net/http"
+	"slices"
 	"strings"
 
 	"paddock/internal/ops/znodes/subtree"
@@ -31,7 +32,7 @@ var listOrder = []subtree.Action{subtree.Delete, subtree.SetACL, subtree.Set, su
 type consent struct {
 	DryRun        bool   `json:"dryRun"`
 	Fingerprint   string `json:"fingerprint"`
-	AcceptChanges bool   `json:"acceptChanges"` // only the concerns must be those of the preview
+	AcceptChanges bool   `json:"acceptChanges"` // only the terms must be those of the preview
 	Limit         int    `json:"limit"`         // of the listed changes
 }
 
@@ -47,6 +48,7 @@ type report struct {
 
 	asked    consent
 	concerns []subtree.Concern // the fingerprint of a preview is the consent to these
+	passing  []string          // those of the Warnings that change with ordinary use, and that name no risk
 	counts   map[subtree.Action]int
 	listed   map[subtree.Action][]change
 	sum      hash.Hash
@@ -122,16 +124,24 @@ var actionWords = []struct {
 	{subtree.Delete, "znode", "delete", "deleted"},
 }
 
+// terms sums up what a preview must have shown, whichever changes the caller accepts: the job, its warnings, and
+// whether it deletes znodes.
+func (r request) terms(p *report) string {
+	risks := slices.DeleteFunc(slices.Clone(p.Warnings), func(w string) bool { return slices.Contains(p.passing, w) })
+	deletes := p.counts[subtree.Delete] > 0
+	text := fmt.Appendf(nil, "%q %q %v %q %t", r.Route, r.Subject, p.concerns, risks, deletes)
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
+}
+
 // carryOut answers with p. Unless the caller wants a preview, it first calls write, which makes those changes.
 func (r request) carryOut(p *report, write func() error) error {
 	asked := p.asked
 	if asked.Limit < 0 {
 		return api.BadRequest("limit must be positive")
 	}
-	ofConcerns := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, p.concerns)))
-	p.Fingerprint = fmt.Sprintf("%.12x%s", p.sum.Sum(nil), ofConcerns)
-	// A preview without the warning is no consent, whichever changes the caller accepts.
-	isAccepted := asked.AcceptChanges && strings.HasSuffix(asked.Fingerprint, ofConcerns)
+	terms := r.terms(p)
+	p.Fingerprint = fmt.Sprintf("%.12x%s", p.sum.Sum(nil), terms)
+	isAccepted := asked.AcceptChanges && strings.HasSuffix(asked.Fingerprint, terms)
 	if asked.Fingerprint != "" && asked.Fingerprint != p.Fingerprint && !isAccepted {
 		return changed(nil)
 	}

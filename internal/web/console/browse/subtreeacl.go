@@ -39,9 +39,11 @@ func saveSubtreeACL(r request, b *subtreeACL) error {
 			return err
 		}
 	}
+	r.Subject = b.Path
 	p := newReport(b.consent)
 	var reopened subtree.Some
-	plan, err := subtree.NewSetACLs(r.Context(), r.Site(r.client), b.Path, list, func(n *subtree.Node) {
+	asPreviewed := b.Fingerprint != "" && !b.AcceptChanges
+	plan, err := subtree.NewSetACLs(r.Context(), r.Site(r.client), b.Path, list, asPreviewed, func(n *subtree.Node) {
 		if row := p.add(changeOf(subtree.SetACL, n), nil, list); row != nil {
 			row.Diff = new(compareACLs(n.ACL, list))
 		}

@@ -127,7 +127,7 @@ function differences(before, after) {
       ['Not compared', isPartial && `all but the first ${count(after.changes.length)} rows`],
     ]),
     after.total > 0 && h('p', { class: 'hint' }, 'If the znodes keep changing, Continue anyway does what the shell ',
-      'would: it reads them once more, and writes without another preview.'));
+      'would: it reads them once more, and writes without another preview, which can also overwrite or delete newer znodes. A new warning stops it.'));
 }
 
 /**
