@@ -356,3 +356,26 @@ func TestDirectoryOptionsThatDoNotApply(t *testing.T) {
 		wantRun(t, noServer(t), exitFailed, withPaths(command), want)
 	}
 }
+
+func TestDirectoryInsideAnother(t *testing.T) {
+	addr := serverWith(t, "create -p /a/db/host\ncreate /a/db/password")
+	for pattern, status := range map[string]int{"db/password": exitFailed, "db": exitFailed, "*/password": exitFailed,
+		"**/password": exitFailed, "password": exitOK, "web/**/password": exitOK} {
+		dir := filepath.Join(directoryWith(t, files{".paddock-exclude": pattern}), "db")
+		wantRun(t, addr, status, withPaths("export /a/db --dir @", dir))
+	}
+	top := directoryWith(t, files{".paddock-exclude": "db/password", "db/host": ""})
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Join(top, "db"), link); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{filepath.Join(top, "db"), link} {
+		wantRun(t, addr, exitFailed, withPaths("import -f --prune @ /a/db", dir), "use that whole directory")
+	}
+	wantZnodes(t, addr, "/a", "db db/host db/password")
+
+	inner := files{"db/.paddock-exclude": "password", "db/host": ""}
+	top = directoryWith(t, inner)
+	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", top), "db: move the patterns")
+	wantFiles(t, top, inner)
+}

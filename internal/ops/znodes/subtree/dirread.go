@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ var ErrLargeValue = errors.New("it is too large for a request")
 // ReadDir reads a directory without what x, its own patterns and dot names exclude. The dump has the root "/".
 // A file of more than maxValue bytes is ErrLargeValue.
 func ReadDir(ctx context.Context, name string, x Exclusions, maxValue int64) (*Dump, error) {
-	top, err := userdir.ReadRoot(name)
+	top, err := openTop(name)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func ReadDir(ctx context.Context, name string, x Exclusions, maxValue int64) (*D
 
 // DirExclusions returns what an export to a directory leaves out: x, dot names, and the directory's own patterns.
 func DirExclusions(name string, x Exclusions) (Exclusions, error) {
-	top, err := userdir.ReadRoot(name)
+	top, err := openTop(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return x.with(Exclusions{dots: true}), nil
 	} else if err != nil {
@@ -59,6 +60,43 @@ func DirExclusions(name string, x Exclusions) (Exclusions, error) {
 	defer top.Close()
 	own, _, err := readExcludeFile(top)
 	return own.with(x), err
+}
+
+// openTop opens a directory, unless it is a part of another whose patterns would then be ignored.
+func openTop(name string) (*os.Root, error) {
+	for above, names := range Enclosing(name) {
+		if _, err := os.Lstat(filepath.Join(above, excludeFile)); err != nil || len(names) == 0 {
+			continue
+		}
+		outer, err := userdir.ReadRoot(above)
+		if err != nil {
+			return nil, err
+		}
+		x, _, err := readExcludeFile(outer)
+		outer.Close()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", above, err)
+		}
+		if x.reaches(names) {
+			return nil, fmt.Errorf("the patterns of %s apply to %s, so use that whole directory",
+				filepath.Join(above, excludeFile), name)
+		}
+	}
+	return userdir.ReadRoot(name)
+}
+
+// Enclosing maps a path, and each folder above it, to the names that lead down to the path. It resolves links, and the
+// path need not exist.
+func Enclosing(name string) map[string][]string {
+	folders, names := map[string][]string{}, []string{}
+	for at, _ := filepath.Abs(name); folders[at] == nil; at = filepath.Dir(at) {
+		if target, err := filepath.EvalSymlinks(at); err == nil {
+			at = target
+		}
+		folders[at] = names
+		names = append([]string{filepath.Base(at)}, names...)
+	}
+	return folders
 }
 
 // readExcludeFile returns the exclusions of a directory, and the text of its file.
@@ -86,6 +124,11 @@ func readExcludeFile(top *os.Root) (x Exclusions, text []byte, err error) {
 	return x, text, nil
 }
 
+// errNestedPatterns refuses an excludeFile below the top. To ignore it would export or prune what it spares.
+func errNestedPatterns(folder string) error {
+	return fmt.Errorf("%s: move the patterns of this folder's %s to the one at the top", folder, excludeFile)
+}
+
 // A dirReader adds the files of a directory to a dump, in the order of a walk.
 type dirReader struct {
 	d        *Dump
@@ -106,8 +149,8 @@ func (r *dirReader) addFolder(ctx context.Context, at string, above []fs.FileInf
 		return err
 	case slices.ContainsFunc(above, func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
 		return fmt.Errorf("%s: the link leads to a folder that contains it", at[1:])
-	case at != "/" && slices.Contains(names, excludeFile): // to ignore it would prune what it spares
-		return fmt.Errorf("%s: move the patterns of this folder's %s to the one at the top", at[1:], excludeFile)
+	case at != "/" && slices.Contains(names, excludeFile):
+		return errNestedPatterns(at[1:])
 	}
 	z := Znode{Path: at, KeepsData: !slices.Contains(names, dataFile)}
 	if !z.KeepsData {

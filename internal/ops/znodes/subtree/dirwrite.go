@@ -124,6 +124,9 @@ func (w *dirWriter) noteExisting(name string, entry fs.DirEntry, err error) erro
 	if err != nil || name == "." {
 		return err
 	}
+	if entry.Name() == excludeFile && name != excludeFile {
+		return errNestedPatterns(path.Dir(name))
+	}
 	if entry.Name() == dataFile || !w.d.exclude.Has("/", "/"+name) {
 		w.existing[name] = entry.Type()
 		return nil

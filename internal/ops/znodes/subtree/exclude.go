@@ -91,6 +91,14 @@ func (x Exclusions) matches(root, at string) bool {
 	return slices.ContainsFunc(x.patterns, func(globs []string) bool { return matchesStart(globs, names) })
 }
 
+// reaches reports whether a pattern can match the relative path of these names, or a path above or below it.
+func (x Exclusions) reaches(names []string) bool {
+	return slices.ContainsFunc(x.patterns, func(globs []string) bool {
+		return matchesStart(globs[:min(len(globs), len(names))], names) ||
+			slices.Contains(globs, "**") && matchesStart(globs[:slices.Index(globs, "**")], names)
+	})
+}
+
 // matchesStart reports whether globs match the first names. Before another glob, ** stands for any number of names.
 func matchesStart(globs, names []string) bool {
 	var retryGlobs, retryNames []string // what follows the last **, and where it was last tried
