@@ -379,3 +379,10 @@ func TestDirectoryInsideAnother(t *testing.T) {
 	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", top), "db: move the patterns")
 	wantFiles(t, top, inner)
 }
+
+func TestExclusionsNeedARoot(t *testing.T) {
+	addr := serverWith(t, "create -p /z/secrets/k rotated")
+	try(t, addr, "/z/secrets=k=old", "import -f --exclude secrets -", exitFailed, "no root for the patterns")
+	try(t, addr, "/z/secrets=k=old", "diff --exclude secrets -", 2, "no root for the patterns")
+	try(t, addr, "", "get /z/secrets/k", exitOK, "rotated")
+}

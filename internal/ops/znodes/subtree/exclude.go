@@ -139,4 +139,10 @@ func relative(root, at string) string {
 }
 
 // Exclude adds to the exclusions that d has recorded. A comparison then ignores those znodes in d and at its target.
-func (d *Dump) Exclude(x Exclusions) { d.exclude = d.exclude.with(x) }
+func (d *Dump) Exclude(x Exclusions) error {
+	if d.zkui && len(x.patterns) > 0 {
+		return errors.New("cannot exclude with a zkui file, which has no root for the patterns: use a JSON export")
+	}
+	d.exclude = d.exclude.with(x)
+	return nil
+}
