@@ -386,3 +386,12 @@ func TestExclusionsNeedARoot(t *testing.T) {
 	try(t, addr, "/z/secrets=k=old", "diff --exclude secrets -", 2, "no root for the patterns")
 	try(t, addr, "", "get /z/secrets/k", exitOK, "rotated")
 }
+
+func TestExcludedChildrenKeepTheCounter(t *testing.T) {
+	addr := serverWith(t, "create -p /q/queue\n"+strings.Repeat("create -s /q/queue/n-\n", 3))
+	file := succeed(t, addr, "export", "/q")
+	for target, pattern := range map[string]string{"/all": "queue/*", "/one": "queue/n-0000000000"} {
+		try(t, addr, file, "import --exclude "+pattern+" - "+target, exitOK)
+		try(t, addr, "", "create -s "+target+"/queue/n-", exitOK, "n-0000000003")
+	}
+}
