@@ -395,3 +395,12 @@ func TestExcludedChildrenKeepTheCounter(t *testing.T) {
 		try(t, addr, "", "create -s "+target+"/queue/n-", exitOK, "n-0000000003")
 	}
 }
+
+func TestANamedAncestorStaysWhenItIsEmpty(t *testing.T) {
+	addr := serverWith(t, "create -p /f/kept\ncreate /f/queue\ncreate -p /f/eu/jobs\ncreate /f/eu/old\n"+
+		"create -p /f/topics/a\ncreate /f/old")
+	dir := directoryWith(t, files{"kept": "", ".paddock-exclude": "queue/*\n**/jobs/n-*\ntopics/*/*\n*/password"})
+	wantRun(t, addr, exitDifferent, withPaths("diff @ /f", dir), "2 surplus")
+	succeed(t, addr, "import", "--prune", dir, "/f")
+	wantZnodes(t, addr, "/f", "eu eu/jobs kept queue topics topics/a")
+}

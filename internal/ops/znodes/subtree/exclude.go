@@ -91,6 +91,22 @@ func (x Exclusions) matches(root, at string) bool {
 	return slices.ContainsFunc(x.patterns, func(globs []string) bool { return matchesStart(globs, names) })
 }
 
+// namesAncestor reports whether a pattern names at on the way to what it excludes, as queue/* names queue.
+// A bare * counts only before a last *, or else */password would keep every child of the root.
+func (x Exclusions) namesAncestor(root, at string) bool {
+	const end = "/" // no name equals it, and no wildcard matches it
+	names := append(strings.Split(relative(root, at), "/"), end)
+	for _, globs := range x.patterns {
+		for i, glob := range globs[:len(globs)-1] {
+			isNamed := strings.Trim(glob, "*") != "" || slices.Equal(globs[i:], []string{"*", "*"})
+			if isNamed && matchesStart(append(globs[:i+1:i+1], end), names) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // reaches reports whether a pattern can match the relative path of these names, or a path above or below it.
 func (x Exclusions) reaches(names []string) bool {
 	return slices.ContainsFunc(x.patterns, func(globs []string) bool {
