@@ -404,3 +404,13 @@ func TestANamedAncestorStaysWhenItIsEmpty(t *testing.T) {
 	succeed(t, addr, "import", "--prune", dir, "/f")
 	wantZnodes(t, addr, "/f", "eu eu/jobs kept queue topics topics/a")
 }
+
+func TestDirectoryOfAServerIsRefused(t *testing.T) {
+	addr := serverWith(t, "create -p /a/log.1 text")
+	for _, content := range []files{{"data/version-2/snapshot.0.gz": "x"}, {"log.1": "ZKLG"}, {"b/snapshot.0": "ZKSN"}} {
+		dir := directoryWith(t, content)
+		wantRun(t, addr, exitFailed, withPaths("export /a -f --prune --dir @", dir), "a server's log or snapshot")
+		wantFiles(t, dir, content)
+	}
+	succeed(t, addr, "export", "/a", "-f", "--dir", directoryWith(t, files{"log.1": "old"}))
+}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -127,6 +128,9 @@ func (w *dirWriter) noteExisting(name string, entry fs.DirEntry, err error) erro
 	if entry.Name() == excludeFile && name != excludeFile {
 		return errNestedPatterns(path.Dir(name))
 	}
+	if entry.Type().IsRegular() && w.isServerFile(name) {
+		return fmt.Errorf("%s is a server's log or snapshot, so export to another directory", name)
+	}
 	if entry.Name() == dataFile || !w.d.exclude.Has("/", "/"+name) {
 		w.existing[name] = entry.Type()
 		return nil
@@ -139,6 +143,20 @@ func (w *dirWriter) noteExisting(name string, entry fs.DirEntry, err error) erro
 		return fs.SkipDir
 	}
 	return nil
+}
+
+// isServerFile looks at more than the name, which a znode can have too.
+func (w *dirWriter) isServerFile(name string) bool {
+	if base := path.Base(name); !strings.HasPrefix(base, "log.") && !strings.HasPrefix(base, "snapshot.") {
+		return false
+	}
+	f, err := w.root.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	magic, _ := io.ReadAll(io.LimitReader(f, 4))
+	return string(magic) == "ZKLG" || string(magic) == "ZKSN" || filepath.Base(filepath.Dir(f.Name())) == "version-2"
 }
 
 // eachFile visits the files of the export, parents first.
