@@ -414,3 +414,11 @@ func TestDirectoryOfAServerIsRefused(t *testing.T) {
 	}
 	succeed(t, addr, "export", "/a", "-f", "--dir", directoryWith(t, files{"log.1": "old"}))
 }
+
+func TestDirectoryDryRunFailsLikeTheImport(t *testing.T) {
+	addr := serverWith(t, "create -p /a/app.yaml")
+	dir := directoryWith(t, files{"app.yml": ""})
+	wantRun(t, addr, exitFailed, withPaths("import -n -f --prune @ /a", dir), "unless they were renamed",
+		"delete /a/app.yaml\n", "needs --yes")
+	wantRun(t, addr, exitOK, withPaths("import -n -f --prune --yes @ /a", dir))
+}

@@ -45,11 +45,12 @@ func (d *doubtful) concerns() (list []Concern) {
 	add(d.handedOver, true, "the source's ACLs would replace the identities of %s")
 	add(d.misplaced, true, "%s would get the source's ACLs below a closed znode that has other identities")
 	add(d.published, false, "anyone could read %s, which the source closes (create it with its ACL first)")
-	const hint = " (the target is the subtree's new path, not its parent)"
-	add(d.uprooted, false, "pruning would delete %s, from which the file was exported"+hint)
+	add(d.uprooted, false, "pruning would delete %s, from which the file was exported "+
+		"(the target is the subtree's new path, not its parent)")
 	add(d.unfilled, false, "pruning would delete %s, where the directory has an empty folder")
 	if d.uprooted.Count+d.unfilled.Count == 0 {
-		add(d.emptied, false, "pruning would delete every child of the target: %s"+hint)
+		add(d.emptied, false, "pruning would delete every child of the target: %s (unless they "+
+			"were renamed or removed, check that the target is the subtree's new path, not its parent)")
 	}
 	return list
 }
