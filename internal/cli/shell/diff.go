@@ -18,7 +18,7 @@ import (
 
 // runDiff prints nothing if the live tree is as the file has it.
 func runDiff(ctx context.Context, s *shell, a *arguments) error {
-	d, err := s.readSource(ctx, "read", a, max(maxEntry, int64(s.login.MaxRequest())))
+	d, err := s.readSource(ctx, "read", a)
 	if err != nil {
 		return err
 	}

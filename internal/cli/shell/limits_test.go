@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -42,4 +43,16 @@ func TestCommandsOfAScriptAreLimited(t *testing.T) {
 			t.Errorf("%s: status %d, %.200q", name, status, stderr)
 		}
 	}
+}
+
+func TestTransactionsFitALowerLimit(t *testing.T) {
+	t.Setenv("JVMFLAGS", "-Djute.maxbuffer=20000")
+	addr := zktest.Start(t, zktest.WithSetting("jute.maxbuffer", "20000")).Addr()
+	content := files{}
+	for i := range 100 {
+		content[fmt.Sprintf("%03d%s/f", i, strings.Repeat("x", 150))] = strings.Repeat("x", 9000)
+	}
+	succeed(t, addr, "import", directoryWith(t, content), "/j")
+	succeed(t, addr, "mv", "/j", "/k")
+	succeed(t, addr, "deleteall", "/k")
 }

@@ -106,7 +106,7 @@ func DeleteAll(ctx context.Context, site *Site, root string, batch int, line pro
 	line.Start("deleting", int64(paths.Len()), "znodes")
 	defer line.Clear()
 	deleted := 0
-	b := batcher[zk.Op]{maxItems: batch, maxBytes: MaxRequest, send: func(ops []zk.Op) error {
+	b := batcher[zk.Op]{maxItems: batch, maxBytes: site.maxRequest(), send: func(ops []zk.Op) error {
 		if _, err := c.Multi(ctx, ops...); err == nil {
 			deleted += len(ops)
 		} else {
