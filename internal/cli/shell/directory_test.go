@@ -187,19 +187,20 @@ func TestDirectoryHasNoACLs(t *testing.T) {
 }
 
 func TestDirectoryWithOtherFiles(t *testing.T) {
-	addr := serverWith(t, "create -p /a/f new\ncreate -p /a/d/f new\ncreate /a/leaf new\ncreate /a/secret live")
-	kept := files{".git/HEAD": "x", "gone/.keep": "x", "secret": "local", ".paddock-exclude": "# mine\nsecret"}
+	addr := serverWith(t, "create -p /a/f new\ncreate -p /a/d/f new\ncreate /a/leaf new\ncreate /a/secret live\n"+
+		"create /a/d2")
+	kept := files{".git/HEAD": "x", "d2/.keep": "x", "secret": "local", ".paddock-exclude": "# mine\nsecret"}
 	with := func(more files) files {
 		maps.Copy(more, kept)
 		return more
 	}
 	before := with(files{"f": "old", "d": "old", "leaf/f": "old", "gone/f": "old", "zknode.data": "old"})
 	dir := directoryWith(t, before)
-	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 4 more. Use -f")
+	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 5 more. Use -f")
 	wantRun(t, addr, exitFailed, withPaths("export /a --prune --dir @", dir), "Use -f")
 	wantRun(t, addr, exitOK, withPaths("export /a -n -f --prune --dir @", dir), "delete gone/f\n", "set f\n")
 	wantFiles(t, dir, before)
-	wantRun(t, addr, exitOK, withPaths("export /a -f --dir @", dir), "stay without --prune: gone/f and 1 more")
+	wantRun(t, addr, exitOK, withPaths("export /a -f --dir @", dir), "stay without --prune: gone and 2 more")
 	wantFiles(t, dir, with(files{"f": "new", "d/f": "new", "leaf/f": "old", "leaf/zknode.data": "new", "gone/f": "old",
 		"zknode.data": ""}))
 	wantRun(t, addr, exitOK, withPaths("export /a -f --prune --exclude x --exclude secret --dir @", dir))
@@ -421,4 +422,14 @@ func TestDirectoryDryRunFailsLikeTheImport(t *testing.T) {
 	wantRun(t, addr, exitFailed, withPaths("import -n -f --prune @ /a", dir), "unless they were renamed",
 		"delete /a/app.yaml\n", "needs --yes")
 	wantRun(t, addr, exitOK, withPaths("import -n -f --prune --yes @ /a", dir))
+}
+
+func TestDirectoryThatPruningCannotClean(t *testing.T) {
+	addr := serverWith(t, "create -p /a/f\ncreate /a/secrets")
+	for name, content := range map[string]files{"gone": {"gone/.gitkeep": ""}, "secrets": {"secrets": "old"}} {
+		dir := directoryWith(t, content)
+		wantRun(t, addr, exitFailed, withPaths("export /a -f --prune --exclude secrets --dir @", dir), "lacks "+name)
+		wantFiles(t, dir, content)
+		wantRun(t, addr, exitOK, withPaths("export /a -f --exclude secrets --dir @", dir), "lacks "+name)
+	}
 }

@@ -76,7 +76,9 @@ type dirWriter struct {
 	root *userdir.Root
 	opt  DirOptions
 
+	recorded Exclusions             // before this export
 	existing map[string]fs.FileMode // the types of the files that are not excluded
+	stuck    Some                   // not in the export, but pruning cannot delete them
 	spared   map[string]bool        // the folders above excluded files
 	actions  map[string]Action      // for each file of the export; "" if it is already there
 	changes  []Change
@@ -90,7 +92,10 @@ type file struct {
 	isValue  bool // it is a folder's dataFile
 }
 
-func (w *dirWriter) plan(ctx context.Context) error {
+func (w *dirWriter) plan(ctx context.Context) (err error) {
+	if w.recorded, _, err = readExcludeFile(w.root.Root); err != nil {
+		return err
+	}
 	if err := fs.WalkDir(w.root.FS(), ".", w.noteExisting); err != nil {
 		return err
 	}
@@ -105,9 +110,19 @@ func (w *dirWriter) plan(ctx context.Context) error {
 			surplus.Add(name)
 			others.Add(name)
 			deletions = append(deletions, Change{Action: Delete, Path: name})
+		case !wanted: // an import would create it
+			w.stuck.Add(name)
 		case action == Set:
 			others.Add(name)
 		}
+	}
+	if w.stuck.Count > 0 {
+		text := fmt.Sprintf("the export lacks %s, but excluded files are never pruned: "+
+			"delete them, or list these paths in %s", w.stuck, excludeFile)
+		if w.opt.Prune {
+			return errors.New(text)
+		}
+		w.d.Warnings = append(w.d.Warnings, text)
 	}
 	switch {
 	case others.Count > 0 && !w.opt.Force:
@@ -134,6 +149,9 @@ func (w *dirWriter) noteExisting(name string, entry fs.DirEntry, err error) erro
 	if entry.Name() == dataFile || !w.d.exclude.Has("/", "/"+name) {
 		w.existing[name] = entry.Type()
 		return nil
+	}
+	if !w.recorded.Has("/", "/"+name) { // it may be a secret from an earlier export
+		w.stuck.Add(name)
 	}
 	for name != "." {
 		name = path.Dir(name)
