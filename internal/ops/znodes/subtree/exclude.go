@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -32,6 +33,8 @@ func NewExclusions(patterns []string) (x Exclusions, _ error) {
 	return x, nil
 }
 
+var anySet, namedSet = regexp.MustCompile(`\[[^]]*\]`), regexp.MustCompile(`\[:\w+:\]`)
+
 // parsePattern refuses the syntax of other tools. It would match nothing, and pruning would then delete what the user
 // meant to spare.
 func parsePattern(pattern string) (globs []string, _ error) {
@@ -45,6 +48,10 @@ func parsePattern(pattern string) (globs []string, _ error) {
 		return nil, errors.New("a pattern cannot be negated, and [^a] negates a set")
 	case strings.HasPrefix(clean, "#"), strings.Contains(clean, " #"), strings.Contains(clean, "\t#"):
 		return nil, errors.New("a comment needs a line of its own, and [#] is a literal #")
+	case namedSet.MatchString(clean):
+		return nil, errors.New("a set lists its characters, as in [0-9]")
+	case strings.ContainsAny(anySet.ReplaceAllString(clean, ""), `{},|"'`):
+		return nil, errors.New("a pattern has no alternatives or quotes, and [{] or [,] is that literal character")
 	case strings.TrimSpace(clean) != clean, strings.ContainsFunc(clean, unicode.IsControl):
 		return nil, errors.New("a pattern has no control characters, and no blank at either end")
 	}

@@ -18,6 +18,7 @@ func TestPatterns(t *testing.T) {
 		{"a/**/b/c", "a/b/c a/b/b/c a/x/b/x/b/c/d", "a a/b a/b/x/c b/c"},
 		{"**/a/**/b", "a/b x/a/x/b", "b/a a/x"},
 		{"[#][^a]", "#b", "#a"},
+		{"[{]a[,:]b[}]", "{a,b} {a:b}", "a b"},
 		{"*", "a a/b", ""},
 	} {
 		x, err := NewExclusions([]string{c.pattern})
@@ -39,7 +40,8 @@ func TestPatterns(t *testing.T) {
 
 func TestBadPatterns(t *testing.T) {
 	for _, pattern := range []string{"", ".", "..", "../a", "/app/secrets", `db\password`, "!a", "[!a]", "#a",
-		"a # why", "a ", "a\nb", "a/[", "[a/b]", "caf\xe9", "s\x00e\x00"} {
+		"a # why", "a ", "a\nb", "a/[", "[a/b]", "caf\xe9", "s\x00e\x00",
+		"{a,b}", "a,b", "a|b", "k[[:digit:]]", `"a"`, "a/'b'"} {
 		if _, err := NewExclusions([]string{pattern}); err == nil {
 			t.Errorf("%q is accepted", pattern)
 		}
