@@ -348,6 +348,8 @@ func TestExclusions(t *testing.T) {
 func TestDirectoryOptionsThatDoNotApply(t *testing.T) {
 	for command, want := range map[string]string{
 		"export /a --prune":          "need --dir",
+		"export /a --dir --prune":    "need a value",
+		"cp --exclude -n /a /b":      "need a value",
 		"export /a --dir d --zkui":   "cannot be combined",
 		"export /a file --dir d":     "cannot be combined",
 		"cp --exclude /a/x /a /b":    "below the subtree's root",

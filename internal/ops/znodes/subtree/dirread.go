@@ -82,6 +82,9 @@ func openTop(name string) (*os.Root, error) {
 				filepath.Join(above, excludeFile), name)
 		}
 	}
+	if info, err := os.Stat(name); err == nil && !info.IsDir() { // opening a pipe would block
+		return nil, fmt.Errorf("%s is not a directory", name)
+	}
 	return userdir.ReadRoot(name)
 }
 
