@@ -3,7 +3,10 @@
 package shell
 
 import (
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -14,4 +17,27 @@ func TestExportToAPipeAsDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantRun(t, serverWith(t, "create /a"), exitFailed, withPaths("export /a --dir @", pipe), "is not a directory")
+}
+
+func TestExportThatFailsHalfway(t *testing.T) {
+	const variable = "PADDOCK_TEST_FILE_LIMIT"
+	if os.Getenv(variable) == "" { // the limit would apply to all tests of this process
+		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), variable+"=1")
+		if out, err := child.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return
+	}
+	content := files{"a": "1", "b": strings.Repeat("x", 9000), "c": "3"}
+	addr, dir := serverAddr(t), t.TempDir()
+	succeed(t, addr, "import", directoryWith(t, content), "/a")
+	var usual syscall.Rlimit
+	syscall.Getrlimit(syscall.RLIMIT_FSIZE, &usual)
+	syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 8192, Max: usual.Max})
+	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "repeat the export")
+	syscall.Setrlimit(syscall.RLIMIT_FSIZE, &usual)
+	wantRun(t, addr, exitFailed, withPaths("import -f --prune @ /a", dir), "did not finish")
+	succeed(t, addr, "export", "/a", "--dir", dir)
+	wantFiles(t, dir, content)
 }

@@ -39,7 +39,7 @@ func (r *Root) NewDir(name string) error {
 	return r.giveDir(name)
 }
 
-// NewFile creates a file, which must not exist.
+// NewFile creates a file, which must not exist. It leaves none if the write fails.
 func (r *Root) NewFile(name string, data []byte) error {
 	f, err := r.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -49,7 +49,10 @@ func (r *Root) NewFile(name string, data []byte) error {
 		r.give(f)
 	}
 	_, err = f.Write(data)
-	return cmp.Or(err, f.Close())
+	if err = cmp.Or(err, f.Close()); err != nil {
+		r.Remove(name)
+	}
+	return err
 }
 
 func (r *Root) giveDir(name string) error {

@@ -22,6 +22,7 @@ import (
 const (
 	dataFile    = "zknode.data"      // a folder's own value
 	excludeFile = ".paddock-exclude" // at the top; one pattern or comment on each line
+	partialFile = ".paddock-partial" // in the top folder of an export until it is complete
 )
 
 // maxExcludeFile is the size limit of excludeFile, in bytes.
@@ -152,6 +153,8 @@ func (r *dirReader) addFolder(ctx context.Context, at string, above []fs.FileInf
 		return err
 	case slices.ContainsFunc(above, func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
 		return fmt.Errorf("%s: the link leads to a folder that contains it", at[1:])
+	case slices.Contains(names, partialFile):
+		return fmt.Errorf("%s shows that an export did not finish, so repeat it", Join(at, partialFile)[1:])
 	case at != "/" && slices.Contains(names, excludeFile):
 		return errNestedPatterns(at[1:])
 	}

@@ -65,7 +65,7 @@ func (d *Dump) WriteDir(ctx context.Context, name string, opt DirOptions) (chang
 		return w.changes, nil
 	}
 	if err := w.apply(ctx); err != nil {
-		return nil, fmt.Errorf("%s is incomplete, so repeat the export before you import it: %w", name, err)
+		return nil, fmt.Errorf("%s is incomplete, so repeat the export: %w", name, err)
 	}
 	return w.changes, nil
 }
@@ -283,6 +283,11 @@ func (w *dirWriter) create(f file) error {
 }
 
 func (w *dirWriter) apply(ctx context.Context) error {
+	if len(w.changes) > 0 {
+		if err := w.root.NewFile(partialFile, nil); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
 	if err := w.recordPatterns(); err != nil {
 		return err
 	}
@@ -294,7 +299,7 @@ func (w *dirWriter) apply(ctx context.Context) error {
 			return err
 		}
 	}
-	return w.eachFile(ctx, func(f file) error {
+	err := w.eachFile(ctx, func(f file) error {
 		switch w.actions[f.name] {
 		case "":
 			return nil
@@ -305,6 +310,10 @@ func (w *dirWriter) apply(ctx context.Context) error {
 		}
 		return w.create(f)
 	})
+	if err != nil {
+		return err
+	}
+	return w.root.RemoveAll(partialFile)
 }
 
 // recordPatterns adds the new patterns to excludeFile, and keeps the user's lines.
