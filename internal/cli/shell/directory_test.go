@@ -164,12 +164,14 @@ func TestDirectoryLayout(t *testing.T) {
 func TestDirectoryDiffShowsLineEnds(t *testing.T) {
 	addr := serverWith(t, "create /a\ncreate /a/f 'x\ny\n'")
 	for text, want := range map[string]string{
-		"x\ny":       "Only one of the values ends with a line end",
+		"x\ny":       "The value loses its final line end",
 		"x\r\ny\r\n": "line ends: LF live, CRLF in the file",
 		"x\r\nz\n":   "line ends: LF live, LF and CRLF in the file",
 	} {
 		wantRun(t, addr, exitDifferent, withPaths("diff @ /a", directoryWith(t, files{"f": text})), want)
 	}
+	succeed(t, addr, "set", "/a/f", "x")
+	wantRun(t, addr, exitDifferent, withPaths("diff @ /a", directoryWith(t, files{"f": "x\n"})), "gains a final")
 }
 
 func TestDirectoryHasNoACLs(t *testing.T) {
@@ -433,5 +435,16 @@ func TestDirectoryThatPruningCannotClean(t *testing.T) {
 		wantRun(t, addr, exitFailed, withPaths("export /a -f --prune --exclude secrets --dir @", dir), "lacks "+name)
 		wantFiles(t, dir, content)
 		wantRun(t, addr, exitOK, withPaths("export /a -f --exclude secrets --dir @", dir), "lacks "+name)
+	}
+}
+
+func TestDirectoryWarnsOnlyOfCountersInUse(t *testing.T) {
+	addr := serverWith(t, "create -p /plain/x\ncreate /plain/.lock\ncreate /queue\ncreate -s /queue/x\n"+
+		"create -p /mixed/x\ncreate -s /mixed/n-")
+	for root, want := range map[string]bool{"/plain": false, "/queue": true, "/mixed": true} {
+		_, stderr, status := paddock(t, "-server", addr, "export", root, "--exclude", "x*", "--dir", t.TempDir())
+		if status != exitOK || strings.Contains(stderr, "numbers can repeat") != want {
+			t.Errorf("%s: status %d: %s", root, status, stderr)
+		}
 	}
 }

@@ -71,8 +71,11 @@ func compare(a, b *Value, indent bool) Diff {
 		d.Note = "The value was null and becomes empty."
 	case before == after:
 		d.Note = "The values differ only in their line ends, their compression, or bytes that are not text."
-	case before != "" && after != "" && strings.HasSuffix(before, "\n") != strings.HasSuffix(after, "\n"):
-		d.Note = "Only one of the values ends with a line end."
+	case before == "" || after == "":
+	case strings.HasSuffix(before, "\n") && !strings.HasSuffix(after, "\n"):
+		d.Note = "The value loses its final line end."
+	case strings.HasSuffix(after, "\n") && !strings.HasSuffix(before, "\n"):
+		d.Note = "The value gains a final line end."
 	}
 	return d
 }
