@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestExportToAPipeAsDirectory(t *testing.T) {
@@ -40,4 +41,16 @@ func TestExportThatFailsHalfway(t *testing.T) {
 	wantRun(t, addr, exitFailed, withPaths("import -f --prune @ /a", dir), "did not finish")
 	succeed(t, addr, "export", "/a", "--dir", dir)
 	wantFiles(t, dir, content)
+}
+
+// A trial would change the directory's time, and fail if it is read-only.
+func TestDryExportWithoutNewNamesWritesNothing(t *testing.T) {
+	dir, old := directoryWith(t, files{"f": "old"}), time.Unix(1e9, 0)
+	if err := os.Chtimes(dir, old, old); err != nil {
+		t.Fatal(err)
+	}
+	wantRun(t, serverWith(t, "create -p /a/f new"), exitOK, withPaths("export /a -n -f --dir @", dir), "set f\n")
+	if info, err := os.Stat(dir); err != nil || !info.ModTime().Equal(old) {
+		t.Errorf("the directory has changed: %v", err)
+	}
 }

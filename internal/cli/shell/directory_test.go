@@ -198,8 +198,8 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	}
 	before := with(files{"f": "old", "d": "old", "leaf/f": "old", "gone/f": "old", "zknode.data": "old"})
 	dir := directoryWith(t, before)
-	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 5 more. Use -f")
-	wantRun(t, addr, exitFailed, withPaths("export /a --prune --dir @", dir), "Use -f")
+	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 5 more; use -f")
+	wantRun(t, addr, exitFailed, withPaths("export /a --prune --dir @", dir), "use -f")
 	wantRun(t, addr, exitOK, withPaths("export /a -n -f --prune --dir @", dir), "delete gone/f\n", "set f\n")
 	wantFiles(t, dir, before)
 	wantRun(t, addr, exitOK, withPaths("export /a -f --dir @", dir), "stay without --prune: gone and 2 more")
@@ -220,6 +220,8 @@ func TestDirectoryRefusesNames(t *testing.T) {
 	wantRun(t, addr, exitFailed, withPaths("export /a -f --prune --exclude x --dir @", dir),
 		"/a/d/zknode.data: its name is reserved", "/a/"+long+": ")
 	wantFiles(t, dir, before)
+	wantRun(t, addr, exitFailed, withPaths("export /a/d -f --dir @", directoryWith(t, files{"zknode.data": ""})),
+		"its name is reserved")
 
 	if _, err := os.Stat(filepath.Join(dir, "FINE")); err == nil {
 		wantRun(t, addr, exitFailed, withPaths("export /b -f --dir @", dir), "/b/name: the file system cannot tell")

@@ -24,9 +24,6 @@ import (
 // trialFolder is where WriteDir tries the names out. It holds no data.
 const trialFolder = ".paddock-trial"
 
-// ErrOtherFiles means that a directory has visible files that are not those of the export.
-var ErrOtherFiles = errors.New("the directory has other files")
-
 // DirOptions say what WriteDir may do to existing files.
 type DirOptions struct {
 	Force  bool // replace those that differ, and accept others
@@ -92,6 +89,8 @@ type file struct {
 	isValue  bool // it is a folder's dataFile
 }
 
+func (f file) isReserved() bool { return path.Base(f.name) == dataFile && !f.isValue }
+
 func (w *dirWriter) plan(ctx context.Context) (err error) {
 	if w.recorded, _, err = readExcludeFile(w.root.Root); err != nil {
 		return err
@@ -126,7 +125,8 @@ func (w *dirWriter) plan(ctx context.Context) (err error) {
 	}
 	switch {
 	case others.Count > 0 && !w.opt.Force:
-		return fmt.Errorf("%w: %s", ErrOtherFiles, others)
+		return fmt.Errorf("the directory has other files: %s; use -f to overwrite files, "+
+			"and add --prune to delete those that the subtree lacks", others)
 	case w.opt.Prune:
 		slices.Reverse(deletions)
 		w.changes = append(deletions, w.changes...)
@@ -203,7 +203,7 @@ func (w *dirWriter) eachFile(ctx context.Context, visit func(file) error) error 
 func (w *dirWriter) compare(f file) error {
 	action := Set
 	switch kind, exists := w.existing[f.name]; {
-	case !exists:
+	case !exists, f.isReserved(): // tryNames refuses the latter
 		action = Create
 	case f.isFolder && kind.IsDir():
 		action = ""
@@ -222,9 +222,15 @@ func (w *dirWriter) compare(f file) error {
 	return nil
 }
 
-// tryNames creates each name in trialFolder, since only the file system knows which ones it can hold and tell apart.
+// tryNames creates each new name in trialFolder, since only the file system knows which it can hold and tell apart.
 func (w *dirWriter) tryNames(ctx context.Context) error {
-	if len(w.changes) == 0 {
+	tried := map[string]bool{} // with their folders
+	for _, c := range w.changes {
+		for name := c.Path; c.Action == Create && !tried[name]; name = path.Dir(name) {
+			tried[name] = true
+		}
+	}
+	if len(tried) == 0 {
 		return nil
 	}
 	if err := w.root.RemoveAll(trialFolder); err != nil { // of an export that was killed
@@ -236,7 +242,7 @@ func (w *dirWriter) tryNames(ctx context.Context) error {
 	var refused []string
 	last := "" // the last refused name
 	err := w.eachFile(ctx, func(f file) error {
-		if strings.HasPrefix(f.name, last+"/") {
+		if !tried[f.name] || strings.HasPrefix(f.name, last+"/") {
 			return nil
 		}
 		if err := w.tryName(f); err != nil {
@@ -259,7 +265,7 @@ func (w *dirWriter) tryName(f file) error {
 	switch parent := path.Dir(f.name); {
 	case err != nil, runtime.GOOS == "windows" && strings.TrimRight(f.name, ". ") != f.name:
 		return errors.New("this system does not allow its name")
-	case path.Base(f.name) == dataFile && !f.isValue:
+	case f.isReserved():
 		return errors.New("its name is reserved for the value of a folder")
 	case w.actions[f.name] == Create && (parent == "." || w.existing[parent].IsDir()):
 		if _, err := w.root.Lstat(f.name); err == nil { // the listing had it in another spelling
