@@ -137,7 +137,7 @@ func TestCompare(t *testing.T) {
 	null := Open(nil, View{})
 	empty, _ := null.Edit("")
 	for note, d := range map[string]Diff{"becomes empty": Compare(null, empty), "becomes null": Compare(empty, null),
-		"line ends": Compare(text("a\n"), text("a\r\n")), "ends with": Compare(text("a"), text("a\n"))} {
+		"line ends": Compare(text("a\n"), text("a\r\n")), "gains a final line end": Compare(text("a"), text("a\n"))} {
 		if d.Same || !strings.Contains(d.Note, note) {
 			t.Errorf("got %+v, want the note %q", d, note)
 		}
