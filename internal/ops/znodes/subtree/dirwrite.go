@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 
+	"paddock/internal/data/datadir"
 	"paddock/internal/sys/userdir"
 )
 
@@ -174,7 +175,8 @@ func (w *dirWriter) isServerFile(name string) bool {
 	}
 	defer f.Close()
 	magic, _ := io.ReadAll(io.LimitReader(f, 4))
-	return string(magic) == "ZKLG" || string(magic) == "ZKSN" || filepath.Base(filepath.Dir(f.Name())) == "version-2"
+	folder := filepath.Base(filepath.Dir(f.Name())) // a compressed snapshot has no magic
+	return string(magic) == "ZKLG" || string(magic) == "ZKSN" || folder == datadir.Version2
 }
 
 // eachFile visits the files of the export, parents first.
