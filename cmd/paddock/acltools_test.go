@@ -346,7 +346,9 @@ func (s *stage) runShell(how attempt) (status int, output string) {
 	args = append(append(args, string(s.tool)), s.flags...)
 	if how == dryRun {
 		args = append(args, "-n")
-	} else if how == withConsent && s.tool != mvTool { // a move replaces nothing
+	}
+	// The dry run stands for the run with consent. A move needs none, because it replaces nothing.
+	if how != withoutConsent && s.tool != mvTool {
 		args = append(args, "--yes")
 	}
 	source := s.inChroot(s.from)
