@@ -8,6 +8,7 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,7 +23,7 @@ const expiryTimeout = 10 * time.Second
 // A doomedClient can connect only to the servers that a test gives it, one after another.
 type doomedClient struct {
 	*zk.Client
-	conn net.Conn // the last one
+	last atomic.Pointer[net.Conn]
 }
 
 func (c *cluster) doomed(timeout time.Duration, sids ...int) *doomedClient {
@@ -31,15 +32,18 @@ func (c *cluster) doomed(timeout time.Duration, sids ...int) *doomedClient {
 		if len(sids) == 0 {
 			return nil, net.ErrClosed
 		}
-		d.conn, err = c.dialer(ctx, c.Addr(sids[0]))
+		conn, err = c.dialer(ctx, c.Addr(sids[0]))
+		d.last.Store(new(conn))
 		sids = sids[1:]
-		return d.conn, err
+		return conn, err
 	}
 	d.Client = servertest.Connect(c.t, c.Addr(), zk.WithDialer(dial), zk.WithSessionTimeout(timeout))
 	return d
 }
 
-func (d *doomedClient) pause() { d.conn.(*testnet.Conn).Freeze() }
+func (d *doomedClient) conn() net.Conn { return *d.last.Load() }
+
+func (d *doomedClient) pause() { d.conn().(*testnet.Conn).Freeze() }
 
 func (c *cluster) hold(d *doomedClient, paths ...string) {
 	for _, path := range paths {
@@ -99,7 +103,7 @@ func TestEarlierServerDoesNotExplainAnExpiry(t *testing.T) {
 			c := newCluster(t, "pppoo", "")
 			c.Start()
 			d := c.doomed(expiryTimeout, 4, 5)
-			d.conn.Close()
+			d.conn().Close()
 			time.Sleep(time.Minute)
 			d.pause()
 			if election {
@@ -117,7 +121,7 @@ func TestExpiryAfterARejectedRequest(t *testing.T) {
 		c := newCluster(t, "p", "")
 		c.Start()
 		d := c.doomed(expiryTimeout, 1)
-		_, err := d.conn.Write([]byte{0x7f, 0, 0, 0}) // the length of a huge frame
+		_, err := d.conn().Write([]byte{0x7f, 0, 0, 0}) // the length of a huge frame
 		c.must(err)
 		time.Sleep(time.Minute)
 		c.wantExpiryLines(d, map[int]string{1: "socket=closed-by-server"})
