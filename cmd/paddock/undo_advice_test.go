@@ -31,10 +31,7 @@ type mistake struct {
 	output        string // of the last command
 }
 
-const (
-	untouched = "/app=good /app/a=good /app/b=good"
-	takeBack  = "To take this back: paddock undo *"
-)
+const untouched = "/app=good /app/a=good /app/b=good"
 
 func newMistake(t *testing.T) *mistake {
 	t.Parallel()

@@ -332,6 +332,9 @@ func (o *oracle) recreate(at string, end *event, withEdits bool) bool {
 			from[aspect] = r.start
 		}
 	}
+	if o.publishes(end.before, from[aclAspect]) {
+		return false
+	}
 	z := &state{life: end.before.life, parts: [2]string{"", from[aclAspect].before.parts[aclAspect]}}
 	if from[valueAspect].before.life == persistentZnode {
 		z.life = persistentZnode
@@ -373,6 +376,8 @@ func (o *oracle) existing(at string) {
 		case !o.requested(aspect) && !replaced:
 			want = deletion.before.parts[aspect]
 		case !o.requested(aspect), r.later != nil, now.parts[aspect] == want:
+		case aspect == aclAspect && o.publishes(now, r.start):
+			o.left[at] = true
 		case aspect == aclAspect:
 			o.tree[at].parts[aspect] = want
 		case !o.write(at, r.start):
@@ -381,6 +386,26 @@ func (o *oracle) existing(at string) {
 		got := o.tree[at].parts[aspect]
 		o.left[at] = o.left[at] || got != original && (got != want || r.first != r.start)
 	}
+}
+
+// revertedClosing returns the first of the reverted changes that alone had closed guard at the time of e, or nil.
+func (o *oracle) revertedClosing(guard string, e *event) *event {
+	r := o.lastRun(o.stories[guard], aclAspect)
+	if !o.kinds.ACLs || !r.edited || r.start.before.parts[aclAspect] != o.tree[guard].parts[aclAspect] {
+		return nil
+	}
+	if r.start.n > e.n || r.later != nil && e.n >= r.later.n {
+		return nil
+	}
+	return r.start
+}
+
+// publishes reports whether the ACL from before e would open the closed last, since it relied on a listed ancestor
+// that is open now.
+func (o *oracle) publishes(last *state, e *event) bool {
+	return !last.public() && e.before.public() && slices.ContainsFunc(e.closedAbove, func(above string) bool {
+		return o.listed(above) && o.tree[above].public() && o.revertedClosing(above, e) == nil
+	})
 }
 
 // write gives a path the value that it had before e, unless that would make it public.
@@ -396,12 +421,8 @@ func (o *oracle) write(at string, e *event) bool {
 		if !o.tree[guard].public() {
 			continue
 		}
-		r := o.lastRun(o.stories[guard], aclAspect)
-		if !o.kinds.ACLs || !r.edited || r.start.before.parts[aclAspect] != o.tree[guard].parts[aclAspect] {
-			return false
-		}
-		inTheRun := r.start.n <= e.n && (r.later == nil || e.n < r.later.n)
-		if !inTheRun || e != o.lastDeletion(at) && e.before.written > r.start.n {
+		closing := o.revertedClosing(guard, e)
+		if closing == nil || e != o.lastDeletion(at) && e.before.written > closing.n {
 			return false
 		}
 	}
