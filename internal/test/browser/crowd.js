@@ -7,6 +7,8 @@ import { crowd, populateCrowd } from './fixture.js';
 import { measure } from './measure.js';
 import { eventually } from './servers.js';
 
+const rowHeight = 26; // as in tree.css
+
 /** @type {import('./console.test.js').Tests} */
 export const tests = {
   async 'of 100,000 children only those on the screen are drawn and watched'(tab, { kind, address, cli }) {
@@ -20,7 +22,10 @@ export const tests = {
     await tab.visit('');
     await tab.row('crowd').click();
     await tab.row('item-000000').waitFor();
-    await tab.page.getByRole('tree').evaluate((tree) => tree.scrollTo(0, tree.scrollHeight / 2));
+    // The middle of the list depends on the znodes of other tests, so count from the first child.
+    const first = await tab.row('item-000000').boundingBox() ?? assert.fail('the row is not drawn');
+    const down = first.y + 50_000 * rowHeight;
+    await tab.page.getByRole('tree').evaluate((tree, y) => tree.scrollBy(0, y - tree.getBoundingClientRect().top), down);
     await tab.row('item-050005').click();
     assert.ok(await tab.page.getByRole('treeitem').count() < 100);
     await eventually(() => {
