@@ -222,7 +222,14 @@ func (o *oracle) decide(paths []string) {
 		}
 	}
 	stayDeleted := slices.DeleteFunc(slices.Clone(paths), func(at string) bool {
-		return !o.left[at] || o.lastDeletion(at) == nil
+		if !o.left[at] || o.lastDeletion(at) == nil {
+			return true
+		}
+		needs := func(below string) bool {
+			return strings.HasPrefix(below, at+"/") && o.now[below] == nil && o.tree[below] != nil && !spare[below]
+		}
+		exists := o.tree[at] != nil && !slices.Contains(doomed, at) && (!spare[at] || slices.ContainsFunc(paths, needs))
+		return exists && o.tree[at].parts[valueAspect] == o.lastDeletion(at).before.parts[valueAspect]
 	})
 	doomed = slices.DeleteFunc(doomed, func(at string) bool { // the only copy of a moved value stays
 		data := o.now[at].parts[valueAspect]
