@@ -372,11 +372,14 @@ func TestDirectoryInsideAnother(t *testing.T) {
 		wantRun(t, addr, status, withPaths("export /a/db --dir @", dir))
 	}
 	top := directoryWith(t, files{".paddock-exclude": "db/password", "db/host": ""})
-	link := filepath.Join(t.TempDir(), "link")
-	if err := os.Symlink(filepath.Join(top, "db"), link); err != nil {
-		t.Fatal(err)
+	dirs := []string{filepath.Join(top, "db")}
+	if runtime.GOOS != "windows" { // there, links need a privilege
+		dirs = append(dirs, filepath.Join(t.TempDir(), "link"))
+		if err := os.Symlink(dirs[0], dirs[1]); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for _, dir := range []string{filepath.Join(top, "db"), link} {
+	for _, dir := range dirs {
 		wantRun(t, addr, exitFailed, withPaths("import -f --prune @ /a/db", dir), "use that whole directory")
 	}
 	wantZnodes(t, addr, "/a", "db db/host db/password")
