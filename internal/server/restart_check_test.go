@@ -265,7 +265,7 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 			g.upWithLine(withQuorumPort(g.Members[2], fmt.Sprint(freePort(g.t))))
 		}, false, `the quorum port of server 3 \(it refuses`},
 		{"a blocked quorum port", "ppp", "", (*restartRig).blockQuorumPort, false, `quorum port .* time out`},
-		{"a quorum port in use", "ppp", "", (*restartRig).takeQuorumPort, false, `quorum port .*a different server`},
+		{"a quorum port in use", "ppp", "", (*restartRig).takeQuorumPort, false, `quorum port of server .*no other process`},
 		{"another server list", "ppp", "", func(g *restartRig) {
 			g.Start(2, 3)
 			g.Leader()

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"syscall"
 
 	"paddock/internal/consensus/quorum"
@@ -25,6 +26,14 @@ var ErrQuorumPort = errors.New("the quorum port fails")
 // Open connections prove nothing about the next election: they outlast certificates, addresses and firewall rules.
 // It sends no opening message, which would replace the connection in use, so it tests TLS but not SASL.
 func (b *Ballots) Probe(ctx context.Context, m quorum.Member, leads bool) error {
+	err := b.probe(ctx, m, leads)
+	if isTimeout(err) && ctx.Err() == nil { // a busy host can miss one attempt
+		err = b.probe(ctx, m, leads)
+	}
+	return err
+}
+
+func (b *Ballots) probe(ctx context.Context, m quorum.Member, leads bool) error {
 	want := b.identityOf(m.ID)
 	c, err := b.probePort(ctx, hostPorts(m.Addrs, electionPort), want)
 	if err != nil {
@@ -77,15 +86,20 @@ func (b *Ballots) probePort(ctx context.Context, addrs []string, want Identity) 
 	if r.err != nil {
 		return nil, r.err
 	}
-	return b.handshake(ctx, r.conn, r.host, callWithin, func(o *opening) error {
+	c, err := b.handshake(ctx, r.conn, r.host, callWithin, func(o *opening) error {
 		if want.Token == 0 {
 			return nil
 		}
-		if err := askIdentity(o, want); err != nil {
-			return cmp.Or(awaitAlert(o.conn()), errStranger)
+		err := askIdentity(o, want)
+		if err == nil || isTimeout(err) {
+			return err
 		}
-		return nil
+		return cmp.Or(awaitAlert(o.conn()), errStranger)
 	})
+	if isTimeout(err) { // that says nothing about certificates
+		return nil, os.ErrDeadlineExceeded
+	}
+	return c, err
 }
 
 // tryQuorumPort probes want's quorum port, which it has want open by a request on c.

@@ -33,7 +33,7 @@ type Lineage struct {
 
 // Unreachable sends link, and returns the voters to which the server cannot open a new connection, or "".
 func (c Client) Unreachable(ctx context.Context, addr string) (voters string, byTLS bool, err error) {
-	const testTime = 7 * time.Second // for a test in progress and the next one
+	const testTime = 11 * time.Second // for a test in progress and the next one
 	c.Timeout += testTime
 	text, err := c.Ask(ctx, addr, "link")
 	f := Pairs(text, "\n", ": ")
