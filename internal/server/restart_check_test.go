@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// The race detector needs cgo, whose resolver has one channel for all bubbles. Releases use Go's resolver too.
+//go:debug netdns=go
+
 package server_test
 
 import (
