@@ -151,6 +151,7 @@ var sets = map[string][]phase{
 	"regress": {
 		{1, 1, []scenario{readDeep, writeAlone, write, writeDeep, createDelete, multi, smallClickHouse}},
 		{1, 1, []scenario{listWatchers(10_000), watchSummary(500)}},
+		{1, 1, []scenario{churn, writeOnce}},
 		{1, 1, []scenario{overTLS(readDeep)}},
 		{0, 1, []scenario{recovery(regressZnodes)}},
 		{0, 1, historyScenarios(regressWrites)},
