@@ -20,6 +20,7 @@ import (
 
 const (
 	writesPerDay = 8_600_000 // at 100 a second
+	snapCount    = 100_000   // the server's default
 	busyZnodes   = 1000
 	quietParent  = "/config"
 	quietZnode   = "/config/db"
@@ -49,11 +50,12 @@ var logShapes = []logShape{
 func historyMain(args []string) error {
 	fs := flag.NewFlagSet("history", flag.ExitOnError)
 	writes := fs.Int("writes", writesPerDay, "sets, or steps of multis, in the logs")
+	perLog := fs.Int("snapcount", snapCount, "the server's snapCount for a day of writes")
 	rounds := fs.Int("rounds", 3, "rounds of each command")
 	keep := fs.String("keep", "", "keep the logs in this `directory`, and use those of an earlier run")
 	fs.Parse(args)
-	if *writes < 1 || *rounds < 1 {
-		return errors.New("-writes and -rounds must be positive")
+	if *writes < 1 || *perLog < 1 || *rounds < 1 {
+		return errors.New("-writes, -snapcount and -rounds must be positive")
 	}
 	return withSystems(fs.Args(), func(_ context.Context, builds []*system) error {
 		var all results
@@ -65,7 +67,7 @@ func historyMain(args []string) error {
 		}
 		defer all.writeComparison(os.Stdout)
 		for _, shape := range logShapes {
-			if err := shape.compare(builds, *writes, *rounds, *keep, &all); err != nil {
+			if err := shape.compare(builds, *writes, *perLog, *rounds, *keep, &all); err != nil {
 				return fmt.Errorf("%s: %w", shape.name, err)
 			}
 		}
@@ -74,18 +76,18 @@ func historyMain(args []string) error {
 }
 
 // compare lets the first build write the logs and serve the data.
-func (shape logShape) compare(builds []*system, writes, rounds int, keep string, all *results) error {
+func (shape logShape) compare(builds []*system, writes, perLog, rounds int, keep string, all *results) error {
 	s := *builds[0]
 	defer s.stop()
 	if keep != "" {
-		dir, err := filepath.Abs(filepath.Join(keep, fmt.Sprint(shape.name, "-", writes)))
+		dir, err := filepath.Abs(filepath.Join(keep, fmt.Sprint(shape.name, "-", writes, "-", perLog)))
 		if err != nil {
 			return err
 		}
 		s.dir = dir
 		defer func() { s.dir = "" }() // or stop would remove it
 	}
-	if err := shape.start(&s, writes); err != nil {
+	if err := shape.start(&s, writes, perLog); err != nil {
 		return err
 	}
 	builds = slices.Clone(builds)
@@ -119,7 +121,7 @@ func historyScenarios(writes int) (all []scenario) {
 		all = append(all, scenario{shape.title(writes), zooKeeper | needsTools, func(s *system, _ time.Duration) ([]metric, error) {
 			own := *s // the settings must not reach later scenarios
 			defer own.stop()
-			if err := shape.start(&own, writes); err != nil {
+			if err := shape.start(&own, writes, snapCount); err != nil {
 				return nil, err
 			}
 			metrics, _, err := readHistory(s.tool(), &own)
@@ -137,12 +139,12 @@ func (s *system) tool() []string {
 	return slices.Clip(s.command[:len(s.command)-1])
 }
 
-// start starts a server and fills its logs, unless an earlier run has. A day's logs get the default settings,
+// start starts a server and fills its logs, unless an earlier run has. A day's logs get perLog as snapCount,
 // and fewer writes get as many logs, but smaller ones.
-func (shape logShape) start(s *system, writes int) error {
+func (shape logShape) start(s *system, writes, perLog int) error {
 	share := float64(writes) / writesPerDay
 	s.settings = fmt.Sprintf("forceSync=no\nautopurge.purgeInterval=0\nsnapCount=%.0f\npreAllocSize=%.0f\n",
-		max(1000, 100_000*share), max(64, 65536*share))
+		max(1000, float64(perLog)*share), max(64, 65536*share))
 	if err := s.start(1); err != nil {
 		return err
 	}
