@@ -41,6 +41,14 @@ jobs:
       - name: Let git read the checkout of the runner's user
         run: git config --global --add safe.directory '*'
       - uses: ./.github/actions/toolchains
+      - uses: actions/cache@v5
+        with:
+          path: |
+            ~/.cache/go-build
+            /go/pkg/mod
+          # A saved cache never changes, so each commit saves its own, and starts from the newest one.
+          key: go-${{ matrix.group }}-${{ github.sha }}
+          restore-keys: go-${{ matrix.group }}-
       - run: .ci/run "$GROUP"
         env:
           GROUP: ${{ matrix.group }}
