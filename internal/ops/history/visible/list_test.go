@@ -78,27 +78,28 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 		s := newAgedSite(t)
 		create(t, s.ann, "/busy", "")
 		all := s.set("/busy", 2000)
-		check := func(what string) {
-			if n := s.read.Load(); n > 2000*5000/3 {
+		const logged = 2000 * 5000
+		check := func(what string, most int64) {
+			if n := s.read.Load(); n > most {
 				t.Errorf("%s has read %d bytes", what, n)
 			}
 		}
 		if got, _ := s.page("/busy", past.Moment{}); !slices.Equal(got, all[1990:]) {
 			t.Errorf("the first page has %v", got)
 		}
-		check("the first page")
+		check("the first page", logged/4)
 		if got, _ := s.page("/busy", past.AtZxid(all[1000]).Before()); !slices.Equal(got, all[990:1000]) {
 			t.Errorf("an older page has %v", got)
 		}
-		check("an older page")
+		check("an older page", logged/3) // each listing also validates the later snapshots
 		_, after, err := s.reader().Change(t.Context(), "/busy", all[100])
 		if err != nil || len(after.Data) != 5000 {
 			t.Fatalf("the row has %v, %v", after, err)
 		}
-		check("a row")
+		check("a row", logged/4)
 		_, err = s.reader().RestoreValue(t.Context(), "/busy", past.AtZxid(all[100]))
 		must(t, err)
-		check("a value")
+		check("a value", logged/4)
 	})
 }
 
