@@ -12,7 +12,7 @@ import (
 
 // A Txn is a transaction: the outcome of a write, which servers propose, log and
 // apply. It is encoded as a 32-byte header, the body and an optional 12-byte
-// digest (docs/protocol/storage.md#transactions).
+// digest (docs/protocol/storage-format.md#transactions).
 type Txn struct {
 	Session int64
 	Cxid    int32 // the client's xid

@@ -82,7 +82,7 @@ func TestDecodeTxnGolden(t *testing.T) {
 }
 
 // TestDecodeTxnShapes checks old, unusual and invalid formats
-// (docs/protocol/storage.md#transactions).
+// (docs/protocol/storage-format.md#transactions).
 func TestDecodeTxnShapes(t *testing.T) {
 	header := func(op OpCode) []byte {
 		x := Txn{Session: 1, Cxid: 2, Zxid: 3, Time: 4, Type: op}

@@ -140,14 +140,14 @@ func standaloneTable() []section {
 		}},
 		{title: "Storage", rows: []row{
 			{key: "snapCount", kind: number, def: "100000", lo: 2, raise: true, bind: func(c *Config) any { return &c.SnapCount },
-				doc: "Transactions between [snapshots](../data/storage.md#snapshots). " +
+				doc: "Transactions between [snapshots](../operate/storage.md#snapshots). " +
 					"If `snapSizeLimitInKb` is set, the default is 100000."},
 			{key: "snapSizeLimitInKb", kind: size, unit: kib, def: "4194304", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.SnapSizeLimit },
 				doc: "KiB of log between snapshots; 0 or less is off."},
 			{key: "txnLogSizeLimitInKb", kind: size, unit: kib, def: "-1", lo: any32, hi: largestK, floor: true, bind: func(c *Config) any { return &c.TxnLogSizeLimit },
 				doc: "KiB after which a log file is rolled; 0 or less is off."},
 			{key: "preAllocSize", kind: size, unit: kib, def: "65536", lo: 0, hi: largestK, bind: func(c *Config) any { return &c.PreAllocSize },
-				doc: "Maximum KiB of zeros [preallocated in the log](../data/storage.md#files); 0 is off. " +
+				doc: "Maximum KiB of zeros [preallocated in the log](../operate/storage.md#files); 0 is off. " +
 					"The server uses at most 2 MiB. " +
 					"Use 0 on copy-on-write file systems (btrfs, ZFS), where the zeros only double the writes."},
 			{key: "forceSync", kind: yesNo, def: "yes", bind: func(c *Config) any { return &c.ForceSync },
@@ -169,16 +169,16 @@ func standaloneTable() []section {
 			{key: "digest.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnabled },
 				doc: "Keep a digest of the tree, write it with transactions and snapshots, and compare on recovery."},
 			{key: "digest.enforce", kind: boolean, def: "true", bind: func(c *Config) any { return &c.DigestEnforced },
-				doc: "paddock only. A member with a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) stops serving and resyncs. A server also refuses to start if the digests show a [missing log](../protocol/recovery.md#damaged-logs), or copied files mixed with a [repair](../data/storage.md#automatic-repair). With `false` these are only logged."},
+				doc: "paddock only. A member with a [digest mismatch](../operate/ensembles.md#inconsistent-data-digest-mismatch) stops serving and resyncs. A server also refuses to start if the digests show a [missing log](../protocol/recovery.md#damaged-logs), or copied files mixed with a [repair](../operate/storage.md#automatic-repair). With `false` these are only logged."},
 			{key: "repair.enabled", kind: boolean, def: "true", bind: func(c *Config) any { return &c.RepairEnabled },
-				doc: "paddock only. [Rewrite data files](../data/storage.md#automatic-repair) that are deleted or " +
+				doc: "paddock only. [Rewrite data files](../operate/storage.md#automatic-repair) that are deleted or " +
 					"replaced while the server runs. With `false` the server only warns once."},
 			{key: "autopurge.snapRetainCount", kind: number, spell: fileOnly, def: "3", lo: 3, raise: true, bind: func(c *Config) any { return &c.SnapRetainCount },
 				doc: "Snapshots to keep, with the logs they need. If it is set, `autopurge.history` is 0 unless that is set too."},
 			{key: "autopurge.history", kind: hours, def: "24", bind: func(c *Config) any { return &c.History },
-				doc: "paddock only. Hours of history to [retain](../data/storage.md#retention) if disk space allows, or a number with ms, s, m, h or d."},
+				doc: "paddock only. Hours of history to [retain](../operate/storage.md#retention) if disk space allows, or a number with ms, s, m, h or d."},
 			{key: "autopurge.purgeInterval", kind: hours, spell: fileOnly, def: "1", bind: func(c *Config) any { return &c.PurgeInterval },
-				doc: "Hours between [purges of old files](../data/storage.md#retention), or a number with ms, s, m, h or d; 0 is off."},
+				doc: "Hours between [purges of old files](../operate/storage.md#retention), or a number with ms, s, m, h or d; 0 is off."},
 		}},
 		{title: "Requests and limits", rows: []row{
 			{key: "jute.maxbuffer", kind: size, spell: bare, def: "1048575", lo: 1, bind: func(c *Config) any { return &c.JuteMaxBuffer },

@@ -66,7 +66,7 @@ type damageCase struct {
 	separateLogs bool
 }
 
-// isListedLoss reports whether docs/operate/operator-errors.md allows losing the writes of the last run.
+// isListedLoss reports whether docs/recovery/operator-errors.md allows losing the writes of the last run.
 func (d damageCase) isListedLoss() bool {
 	return d.kind.name == "newest log" && d.damage != "corrupt" && (d.role == standalone || d.role == leaderOfLaggingPeer)
 }

@@ -174,7 +174,7 @@ func TestFailbackWithMisleadingClocks(t *testing.T) {
 					c.waitsForOperator(1, 2)
 					c.must(c.editList(3, 1, 2, 3))
 					c.waitsForOperator(1, 2)
-				} else { // a limit that docs/operate/operator-errors.md lists
+				} else { // a limit that docs/recovery/operator-errors.md lists
 					c.must(c.editList(3, 1, 2, 3))
 					c.Start(1, 2)
 					c.has(1, "/stale")

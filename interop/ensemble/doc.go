@@ -19,7 +19,7 @@
 //	adapters_test.go   says how to start each application, and how to read its logs
 //	site_test.go       runs the application's daemons and its workload, and checks the work
 //	census_test.go     counts the application's sessions
-//	operator_test.go   runs the commands of docs/operate/recover-application.md and docs/operate/rebuild-znodes.md
+//	operator_test.go   runs the commands of docs/recovery/application-data.md and docs/recovery/rebuild-znodes.md
 //	guide_test.go      runs those of docs/operate/production.md and docs/security/running-ensemble.md
 //	tenants_test.go    says how each application fails over and shuts down on the production guide's cluster
 //	rows_test.go       gives it the settings of its row in docs/operate/applications.md

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	runbookPage = "../../docs/operate/recover-application.md"
-	rebuildPage = "../../docs/operate/rebuild-znodes.md"
+	runbookPage = "../../docs/recovery/application-data.md"
+	rebuildPage = "../../docs/recovery/rebuild-znodes.md"
 )
 
 // stopTimeout is how long systemd waits by default before it kills a service.

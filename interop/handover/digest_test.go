@@ -54,7 +54,7 @@ func mismatches(p *place) int {
 }
 
 // spoilLastDigest changes the digest of the last transaction in the newest log in dir, and repairs the
-// checksum (docs/protocol/storage.md#log-files).
+// checksum (docs/protocol/storage-format.md#log-files).
 func spoilLastDigest(t *testing.T, dir string) {
 	t.Helper()
 	logs, err := filepath.Glob(filepath.Join(dir, "log.*"))

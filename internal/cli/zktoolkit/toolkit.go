@@ -2,7 +2,7 @@
 
 // Package zktoolkit implements the commands behind Apache ZooKeeper's four toolkit scripts.
 // Their arguments, output and exit statuses are those of 3.9.5, since scripts read them;
-// docs/protocol/differences.md#file-tools lists the exceptions.
+// docs/protocol/minor-differences.md#file-tools lists the exceptions.
 package zktoolkit
 
 import (

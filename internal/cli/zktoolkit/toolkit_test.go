@@ -161,7 +161,8 @@ func TestRecordings(t *testing.T) {
 	}
 }
 
-// TestDifferences covers docs/protocol/differences.md#file-tools. A transcript that ends in its status has no new file.
+// TestDifferences covers docs/protocol/minor-differences.md#file-tools.
+// A transcript that ends in its status has no new file.
 func TestDifferences(t *testing.T) {
 	files := inputs(t)
 	for _, c := range []struct{ name, command, stdin, text, end string }{

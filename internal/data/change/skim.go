@@ -16,7 +16,7 @@ type Glimpse struct {
 	Ephemeral bool // of Create
 }
 
-// The layout of an encoded transaction (docs/protocol/storage.md#transactions).
+// The layout of an encoded transaction (docs/protocol/storage-format.md#transactions).
 const (
 	zxidAt     = 12
 	timeAt     = 20

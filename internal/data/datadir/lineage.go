@@ -18,7 +18,7 @@ import (
 // ErrDamagedLineage marks the error about a lineage note that cannot be decoded.
 var ErrDamagedLineage = errors.New("corrupt at offset 0: not a valid lineage file")
 
-// ReadLineage returns what the note (docs/protocol/storage.md#the-lineage-file) and the epoch files say.
+// ReadLineage returns what the note (docs/protocol/storage-format.md#the-lineage-file) and the epoch files say.
 // The caller adds the facts of the tree.
 func (n *Notes) ReadLineage() (d lineage.Dir, err error) {
 	d.Current, err = n.store.ReadEpoch(CurrentEpoch)

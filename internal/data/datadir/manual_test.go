@@ -48,7 +48,7 @@ func TestManualListsTheMarkers(t *testing.T) {
 	for _, r := range []Record{Founded, Served} {
 		want = append(want, r.Beside(""), r.In(""))
 	}
-	page, err := os.ReadFile("../../../docs/protocol/storage.md")
+	page, err := os.ReadFile("../../../docs/protocol/storage-format.md")
 	must(t, err)
 	_, table, _ := strings.Cut(string(page), "| marker | says |")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -102,7 +102,7 @@ func (r Replacement) Explain(own Card, inContainer bool) (text string, steps []s
 		UsualConfig + ` --take-back" on this server`
 	join := "stop this server and move its version-2 directories away. " + AdviceAddServers
 	if inContainer {
-		join = "remove this container and its data volumes. See docs/operate/recover-containers.md#fail-back-containers."
+		join = "remove this container and its data volumes. See docs/recovery/containers.md#fail-back-containers."
 		takeBack = `stop the recovered servers, and run "paddock container recover --take-back" in this container`
 	}
 	text = fmt.Sprintf("a recovery has replaced this server's ensemble; this server has %s; "+

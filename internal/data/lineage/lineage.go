@@ -25,7 +25,7 @@ package lineage
 
 import "paddock/proto"
 
-// Lineage is the content of a lineage file (docs/protocol/storage.md#the-lineage-file).
+// Lineage is the content of a lineage file (docs/protocol/storage-format.md#the-lineage-file).
 // The zero value is that of an empty server. Values are not changed in place.
 type Lineage struct {
 	ID      string `json:"id,omitempty"`      // drawn by a leader

@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// An entry of a log (docs/protocol/storage.md#log-files): 8 bytes of checksum over
+// An entry of a log (docs/protocol/storage-format.md#log-files): 8 bytes of checksum over
 // the payload, 4 of its length, the payload, an end mark.
 const (
 	entryHead = 12

@@ -64,7 +64,7 @@ func (nopCloser) Close() error { return nil }
 
 // The container of snappy-java: 8 bytes of magic, version 1, compatible
 // version 1, then blocks, each preceded by its compressed length
-// (docs/protocol/storage.md#compression). It is not the official framing format.
+// (docs/protocol/storage-format.md#compression). It is not the official framing format.
 const (
 	snappyHeaderSize = 16
 	snappyBlock      = 32 << 10 // plain bytes of a block, as snappy-java writes them

@@ -64,7 +64,7 @@ func (s *Store) writeEpochFile(path string, text []byte) error {
 }
 
 // LoadEpochs reads the epoch files of an ensemble member whose history ends at lastZxid
-// (docs/protocol/storage.md#epoch-files). It creates a missing file from the epoch of
+// (docs/protocol/storage-format.md#epoch-files). It creates a missing file from the epoch of
 // lastZxid.
 //
 // The history ends in a later epoch than currentEpoch if the server died between saving

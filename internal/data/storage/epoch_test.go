@@ -14,7 +14,7 @@ import (
 	"paddock/proto"
 )
 
-// TestLoadEpochs: the rules of docs/protocol/storage.md#epoch-files. A file is "-" where
+// TestLoadEpochs: the rules of docs/protocol/storage-format.md#epoch-files. A file is "-" where
 // it is missing.
 func TestLoadEpochs(t *testing.T) {
 	for _, c := range []struct {

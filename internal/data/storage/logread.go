@@ -15,7 +15,7 @@ import (
 	"paddock/proto"
 )
 
-// The header of a log: magic, version 2, dbid 0 (docs/protocol/storage.md#log-files).
+// The header of a log: magic, version 2, dbid 0 (docs/protocol/storage-format.md#log-files).
 const (
 	logHeaderSize = 16
 	logMagic      = "ZKLG"

@@ -15,7 +15,7 @@ import (
 )
 
 // mapTree is the plainest tree there can be: a Sink that applies the rules of
-// docs/protocol/recovery.md#replay and docs/protocol/storage.md#tree-digest as
+// docs/protocol/recovery.md#replay and docs/protocol/storage-format.md#tree-digest as
 // they are written there.
 type mapTree struct {
 	nodes    map[string]*mapNode

@@ -2,7 +2,7 @@
 
 package storage
 
-// A snapshot (docs/protocol/storage.md#snapshots), before compression:
+// A snapshot (docs/protocol/storage-format.md#snapshots), before compression:
 //
 //	header    "ZKSN", version 2, dbid -1
 //	sessions  count, then id and timeout of each

@@ -2,7 +2,7 @@
 
 // Package storage keeps transactions and snapshots in Apache ZooKeeper's own
 // files, so that a data directory can be handed from one server to the other
-// and back (docs/protocol/storage.md has every byte).
+// and back (docs/protocol/storage-format.md has every byte).
 //
 //	<DataDir>/version-2/snapshot.<hex zxid>[.gz|.snappy]   Store.CreateSnapshot
 //	<LogDir>/version-2/log.<hex zxid of its first entry>   Store.Log

@@ -10,7 +10,7 @@ import (
 	"paddock/proto"
 )
 
-// A Digester computes digests (docs/protocol/storage.md#tree-digest). A znode's digest is
+// A Digester computes digests (docs/protocol/storage-format.md#tree-digest). A znode's digest is
 // the CRC-32 of its path, data and 60-byte stored stat. The tree's digest is the sum of
 // these. Each znode caches the CRC of its path and data, so a change to the stat alone
 // checksums only 60 bytes. The zero value is ready to use. A Digester is not safe for

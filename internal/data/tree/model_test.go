@@ -18,7 +18,7 @@ import (
 
 // model is the tree once more, as plainly as it can be written: what the
 // transactions do is restated from docs/protocol/recovery.md#replay and
-// docs/protocol/storage.md#tree-digest, and the digest is computed from nothing
+// docs/protocol/storage-format.md#tree-digest, and the digest is computed from nothing
 // each time.
 type model struct {
 	nodes    map[string]*mnode // the root is ""

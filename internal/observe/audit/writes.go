@@ -29,7 +29,7 @@ type Write struct {
 }
 
 // A WriteLog records what no server knows: which of the callers that share a console's session has
-// made a transaction (docs/data/history.md#who-made-a-change). The zero value has no file, and is
+// made a transaction (docs/recovery/history.md#who-made-a-change). The zero value has no file, and is
 // ready for concurrent use.
 type WriteLog struct {
 	file io.Writer

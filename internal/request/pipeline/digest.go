@@ -14,9 +14,9 @@ import (
 	"paddock/proto"
 )
 
-// DigestChecker compares the tree's digest with the leader's (docs/protocol/storage.md#tree-digest). It does so after
-// every transaction that carries a digest (applied), and when a learner's term begins (beginRole). Any goroutine may
-// call its exported methods.
+// DigestChecker compares the tree's digest with the leader's (docs/protocol/storage-format.md#tree-digest). It does so
+// after every transaction that carries a digest (applied), and when a learner's term begins (beginRole). Any goroutine
+// may call its exported methods.
 //
 // A mismatch has two independent effects:
 //

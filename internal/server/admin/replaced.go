@@ -17,9 +17,9 @@ func (a *Admin) replaced() []storage.ReplacedData {
 func (a *Admin) historyMetrics() []Metric {
 	r := a.src.Reach()
 	return []Metric{
-		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "seconds of history [retained](../data/storage.md#retention)").onlyIf(!r.From.IsZero()),
+		gauge("paddock_history_seconds", max(0, int64(time.Since(r.From).Seconds())), "seconds of history [retained](../operate/storage.md#retention)").onlyIf(!r.From.IsZero()),
 		gauge("paddock_history_cut", oneIf(r.Cut), "1 if there is too little disk space for `autopurge.history`").alertIf("it is 1, and you rely on `undo`"),
-		counter("paddock_data_repairs_total", a.src.Repairs().Count, "[repairs](../data/storage.md#automatic-repair) of deleted or replaced data files").alertIf("it rises unexpectedly"),
+		counter("paddock_data_repairs_total", a.src.Repairs().Count, "[repairs](../operate/storage.md#automatic-repair) of deleted or replaced data files").alertIf("it rises unexpectedly"),
 		gauge("paddock_data_repair_failing", oneIf(a.src.Repairs().Err != nil),
 			"1 if the last repair failed, so a restart can lose writes").alertIf("it stays 1"),
 	}
@@ -51,7 +51,7 @@ func (a *Admin) replacedMetrics() []Metric {
 			alertIf("it stays 1"),
 		flag("paddock_tree_copied", h.DigestStatus.Copied, "the server has resynced after a digest mismatch; "+
 			"after a second mismatch, it refuses to join").alertIf("it is 1"),
-		gauge("paddock_replaced_histories", len(a.replaced()), "[copies of committed data](../data/storage.md#replaced-data) that the server replaced in the last day and still keeps").
+		gauge("paddock_replaced_histories", len(a.replaced()), "[copies of committed data](../operate/storage.md#replaced-data) that the server replaced in the last day and still keeps").
 			alertIf("it rises without a restore"),
 	}
 }

@@ -65,7 +65,7 @@ func TestDocVote(t *testing.T) {
 }
 
 func TestDocLineageFile(t *testing.T) {
-	section := readDocSection(t, "docs/protocol/storage.md", "example-lineage-file")
+	section := readDocSection(t, "docs/protocol/storage-format.md", "example-lineage-file")
 	file := append(section.compactJSON(t), '\n')
 	decoded, err := lineage.Decode(file)
 	if err != nil {
@@ -96,10 +96,10 @@ func TestDocJSONFields(t *testing.T) {
 		typ          reflect.Type
 	}{
 		{"docs/protocol/election.md", "paddocks-addition", reflect.TypeFor[addition]()},
-		{"docs/protocol/storage.md", "the-lineage-file", reflect.TypeFor[lineage.Lineage]()},
-		{"docs/protocol/storage.md", "the-server-file", reflect.TypeFor[datadir.ServerNote]()},
-		{"docs/protocol/storage.md", "replaced-data", reflect.TypeFor[storage.ReplacedData]()},
-		{"docs/protocol/storage.md", "the-manifest-of-a-backup", reflect.TypeFor[manifest.Manifest]()},
+		{"docs/protocol/storage-format.md", "the-lineage-file", reflect.TypeFor[lineage.Lineage]()},
+		{"docs/protocol/storage-format.md", "the-server-file", reflect.TypeFor[datadir.ServerNote]()},
+		{"docs/protocol/storage-format.md", "replaced-data", reflect.TypeFor[storage.ReplacedData]()},
+		{"docs/protocol/storage-format.md", "the-manifest-of-a-backup", reflect.TypeFor[manifest.Manifest]()},
 		{"docs/protocol/membership.md", "the-members-file", reflect.TypeFor[datadir.MembersNote]()},
 	} {
 		t.Run(tt.anchor, func(t *testing.T) { checkDocObject(t, tt.page, tt.anchor, tt.typ) })

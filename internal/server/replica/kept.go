@@ -12,7 +12,7 @@ import (
 	"paddock/proto"
 )
 
-// A server keeps the files of a history that it gives up (docs/data/storage.md#replaced-data). It cannot
+// A server keeps the files of a history that it gives up (docs/operate/storage.md#replaced-data). It cannot
 // always tell that from catching up: a leader's tree does not show which history led to it, and after
 // a restart proposals that never had a quorum look like committed transactions. So the server keeps
 // the files in any case, but warns only if its log suggests that clients got responses.

@@ -103,7 +103,7 @@ func upgrade(d *drill) {
 	d.awaitWrites(w)
 }
 
-// shrinkLog follows docs/data/storage.md#disk-full.
+// shrinkLog follows docs/operate/storage.md#disk-full.
 func shrinkLog(d *drill) {
 	d.do(`$ paddock cli create /large; head -c 900000 /dev/urandom > large
 Created /large

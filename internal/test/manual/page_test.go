@@ -11,9 +11,9 @@
 //     replaced with free ones. The host zkN.example.com becomes 127.0.0.N.
 //   - The README and the Chinese page rely on the default ports, so they get a network namespace instead.
 //   - "A$ COMMAND" starts a program on the pseudo-terminal A. "A> INPUT" types into it, and "A>" only reads.
-//   - In docs/operate/recover.md, "zk1,zk2$ COMMAND" runs on each of these hosts, where shell functions stand
+//   - In docs/recovery/cluster.md, "zk1,zk2$ COMMAND" runs on each of these hosts, where shell functions stand
 //     in for systemd and Compose. TestRecoveries plays each heading as a case, and then compares every
-//     member with a writer's acknowledged writes. It also plays docs/operate/recover-containers.md.
+//     member with a writer's acknowledged writes. It also plays docs/recovery/containers.md.
 //   - TestRemedies does the same for docs/operate/applications.md, and for each row of
 //     docs/operate/troubleshooting.md, whose commands are in testdata/troubleshooting.txt.
 //     Its hosts have the certificates, variables and ACLs of docs/operate/production.md, as do those of TestRunbook.

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	recoverPage    = "docs/operate/recover.md"
-	sitePage       = "docs/operate/recover-site.md"
-	containersPage = "docs/operate/recover-containers.md"
+	recoverPage    = "docs/recovery/cluster.md"
+	sitePage       = "docs/recovery/site-failover.md"
+	containersPage = "docs/recovery/containers.md"
 	productionPage = "docs/operate/production.md"
 )
 

@@ -20,7 +20,7 @@ const (
 )
 
 // TestRemedies plays the advice of the manual on the ensemble of docs/operate/production.md, on which two
-// teams have closed their znodes. TestRecoveries also plays docs/operate/recover.md without TLS.
+// teams have closed their znodes. TestRecoveries also plays docs/recovery/cluster.md without TLS.
 func TestRemedies(t *testing.T) {
 	switch os.Getenv("PADDOCK_REMEDIES") {
 	case "hosts":

@@ -21,7 +21,7 @@ const (
 	Secret = "test-secret"
 	Bucket = "s3://backups"
 
-	// LeastKey has the same secret, and only the policy of docs/data/schedule.md#minimal-iam-policy.
+	// LeastKey has the same secret, and only the policy of docs/recovery/schedule.md#minimal-iam-policy.
 	LeastKey = "least-key"
 )
 

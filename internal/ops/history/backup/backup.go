@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package backup implements `paddock backup`, and `paddock restore` of the whole tree (docs/data/storage.md).
+// Package backup implements `paddock backup`, and `paddock restore` of the whole tree (docs/operate/storage.md).
 //
 // A backup is a directory of Apache's snapshots and logs, and a manifest. It is copied from the files of a server,
 // which may be running and does no work for it. It holds only committed transactions. Each run

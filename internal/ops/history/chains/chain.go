@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package chains keeps backups in a store (docs/data/backup.md).
+// Package chains keeps backups in a store (docs/recovery/backup.md).
 //
 // A chain is a full backup and its increments, in a folder or at the top of the store. A run changes what a reader sees
 // only by its last write, that of the manifest. So a run may end at any point, and two may overlap.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package inspect reads, checks, compares and repairs logs and snapshots as they are, damage
-// included. It is behind `paddock log` and `paddock snapshot` (docs/data/repair.md).
+// included. It is behind `paddock log` and `paddock snapshot` (docs/recovery/repair.md).
 //
 // No function changes or locks what it reads, so a server may be running. Chop and repair
 // write new files and replace none. A function ends early if its context does.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package manifest reads and writes the list of what belongs to a backup, and finds the parts
-// that a backup has lost (docs/protocol/storage.md#the-manifest-of-a-backup).
+// that a backup has lost (docs/protocol/storage-format.md#the-manifest-of-a-backup).
 package manifest
 
 import (

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package past reads earlier states of the tree, and the changes between them, from the
-// snapshots and logs of a server or a backup (docs/data/history.md#history).
+// snapshots and logs of a server or a backup (docs/recovery/history.md#history).
 //
 // It changes and locks nothing, so a server may be using the files. If they cannot answer
 // exactly, the caller gets an error, a Gap or a warning.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package store keeps named objects in a directory, or in S3 or a store that speaks its protocol
-// (docs/data/schedule.md).
+// (docs/recovery/schedule.md).
 //
 // An object is written whole or not at all. No call waits for ever for a silent store, and each
 // error names the object.

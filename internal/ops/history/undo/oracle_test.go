@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// The oracle applies the table of docs/data/history.md to what a model has done. It reads no files, and shares no code
-// with the package: it looks at the whole list of a path's events, where the package sums them up one by one.
+// The oracle applies the table of docs/recovery/history.md to what a model has done. It reads no files, and shares no
+// code with the package: it looks at the whole list of a path's events, where the package sums them up one by one.
 
 type lifetime int
 

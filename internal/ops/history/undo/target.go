@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package undo brings earlier znodes back into a running server, by ordinary writes (docs/data/history.md#undo).
+// Package undo brings earlier znodes back into a running server, by ordinary writes (docs/recovery/history.md#undo).
 //
 // [Find] and [At] read a [Target] from snapshots and logs. It has one record for each path (record.go), which sums
 // up the changes that a search has selected (search.go). [NewPlan] compares each record with a server, and decides by

@@ -57,7 +57,7 @@ func (s *server) repairAdvice() string {
 			"without this one. If they are ready, stop this server, move its version-2 directories away and start it " +
 			"again to resync from the leader. If they are not, leave this server's files alone, " +
 			"and start the voters whose files are intact. If those are too few for a quorum, " +
-			"copy all data directories, and see docs/operate/recover.md#rebuild-the-cluster-from-one-server.")
+			"copy all data directories, and see docs/recovery/cluster.md#rebuild-the-cluster-from-one-server.")
 	}
 	return s.unlessRenamed("If the server is still running, do not stop it. It restores deleted files automatically " +
 		"(unless repair.enabled=false), and paddock admin snapshot replaces corrupt ones. If it has stopped, " +

@@ -48,7 +48,7 @@ func (e *exam) checkRepairs(s *server, r storage.RepairStatus) {
 		e.find(warning, "logs", s, "its data files were deleted or replaced, and it has failed to repair them %d times", r.Failures).
 			advise(`Keep the server running, because a restart can lose writes. ` +
 				`Fix the error that its log shows after "cannot repair the data files". ` +
-				`If you renamed a directory, see docs/data/storage.md#a-renamed-directory.`)
+				`If you renamed a directory, see docs/operate/storage.md#a-renamed-directory.`)
 	case r.PreviousExists:
 		e.find(note, "logs", s, "its data directory was switched to another directory while it was running").
 			advise(storage.AdviceSwitched + ".")

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Stands in for systemd and Compose on the hosts of docs/operate/recover.md. Host N is an
+# Stands in for systemd and Compose on the hosts of docs/recovery/cluster.md. Host N is an
 # address on loopback and the directory zkN. Its server or its container logs to logN.
 
 # launch HOST COMMAND... starts a server unless it runs, and waits for its client port.
