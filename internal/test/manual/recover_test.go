@@ -7,6 +7,7 @@ package manual
 import (
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 )
 
 const (
+	entryPage      = "docs/recovery/README.md"
 	recoverPage    = "docs/recovery/cluster.md"
 	sitePage       = "docs/recovery/site-failover.md"
 	containersPage = "docs/recovery/containers.md"
@@ -84,9 +86,9 @@ func TestEveryRecoveryIsPlayed(t *testing.T) {
 	}
 }
 
-// checkRecoveries checks the cases of a page. Its opening table must link to each.
+// checkRecoveries checks the cases of a page. The table of entryPage must link to each.
 func checkRecoveries(t *testing.T, page string) {
-	overview := casesOfPage(t, page)[""]
+	overview := read(t, entryPage)
 	cases := casesOfPage(t, page)
 	if strings.Contains(cases[""], "```") {
 		t.Errorf("%s has commands outside its cases", page)
@@ -101,9 +103,9 @@ func checkRecoveries(t *testing.T, page string) {
 		if err != nil || len(steps) == 0 || !strings.Contains(text, "**Lost:**") {
 			t.Errorf("%q must have commands, and say what is lost: %v", heading, err)
 		}
-		anchor := "(#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ")"
+		anchor := "(" + path.Base(page) + "#" + strings.ReplaceAll(strings.ToLower(heading), " ", "-") + ")"
 		if !strings.Contains(overview, anchor) {
-			t.Errorf("the table of cases lacks %q", heading)
+			t.Errorf("the table of %s lacks %q", entryPage, heading)
 		}
 		for _, mark := range regexp.MustCompile(`<!-- (not run|needs): .*`).FindAllString(text, -1) {
 			if !strings.Contains(mark, " Test") {

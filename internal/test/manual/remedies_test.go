@@ -84,7 +84,7 @@ func checkHeadings(t *testing.T, page string, played []string) {
 
 // checkCommandsInText fails if a sentence advises a command or a flag that no block of these pages and no drill runs.
 func checkCommandsInText(t *testing.T) {
-	pages := []string{recoverPage, sitePage, containersPage, applicationsPage, troubleshootingPage}
+	pages := []string{entryPage, recoverPage, sitePage, containersPage, applicationsPage, troubleshootingPage}
 	drills, err := filepath.Glob("*_test.go")
 	must(t, err)
 	played := read(t, troublesFile)
