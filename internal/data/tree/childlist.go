@@ -13,14 +13,15 @@ type ChildList struct {
 	size   int64
 
 	once    sync.Once
-	encoded []byte // nil if the tree was reloaded first
+	encoded []byte
 }
 
 // childLists has an entry for each znode whose list SharedChildren has seen since it last changed. The writer removes
 // the entry whenever it changes the list or frees the Ref, so an entry is never stale. It compares neither zxids nor
 // stats, which a restore can repeat.
 //
-// The pointers are weak: a list takes memory only while responses use it, and their budget counts it.
+// A zero pointer stands for a list that had only one reader, or was collected. The pointers are weak, so the entries
+// keep no list in memory.
 type childLists struct {
 	mu       sync.Mutex // serializes readers; the writer holds the tree's write lock instead
 	byParent map[Ref]weak.Pointer[ChildList]
@@ -48,14 +49,16 @@ func (v View) SharedChildren(r Ref) *ChildList {
 	return list
 }
 
-// Encoded returns what AppendChildren appends. The caller must not modify it. lv must be a long view of the view that
-// returned l. The first caller encodes the list while the others wait, so the caller must not hold a view.
-func (l *ChildList) Encoded(lv *LongView) ([]byte, bool) {
+// Encoded returns what AppendChildren appends, or nil if the tree was reloaded first. The caller must not modify it.
+// lv must be a long view of the view that returned l. The first caller encodes the list while the others wait, so the
+// caller must not hold a view.
+func (l *ChildList) Encoded(lv *LongView) (list []byte, first bool) {
 	l.once.Do(func() {
+		first = true
 		encoded, ok := lv.AppendChildren(make([]byte, 0, l.size), l.parent)
 		if ok {
 			l.encoded = encoded
 		}
 	})
-	return l.encoded, l.encoded != nil
+	return l.encoded, first
 }

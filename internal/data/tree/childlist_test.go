@@ -39,8 +39,8 @@ func TestSharedChildrenAreNeverStale(t *testing.T) {
 		applyAll(tr, txn)
 		shuffle(tr, uint64(txn.Zxid))
 		for _, r := range reads {
-			if got, ok := r.list.Encoded(r.view); !ok || !bytes.Equal(got, r.want) {
-				t.Fatalf("%s at %s: %q, %t, want %q", r.path, r.view.Zxid, got, ok, r.want)
+			if got, _ := r.list.Encoded(r.view); !bytes.Equal(got, r.want) {
+				t.Fatalf("%s at %s: %q, want %q", r.path, r.view.Zxid, got, r.want)
 			}
 			r.view.Close()
 		}
@@ -92,7 +92,7 @@ func TestSharedChildrenOfAClosedTree(t *testing.T) {
 	list, view := sharedList(View{t: tr}, rootRef)
 	tr.Close()
 	for range 2 {
-		if got, ok := list.Encoded(view); ok {
+		if got, _ := list.Encoded(view); got != nil {
 			t.Errorf("got %q", got)
 		}
 	}

@@ -49,6 +49,7 @@ func (q *Queue) FillLast(s *Slot, part []byte, h *Header, frameLen int) {
 type Shared struct {
 	Count int // of the bytes or elements
 	Bytes []byte
+	Fresh bool // Bytes were allocated for this response, and become garbage after the last one
 }
 
 // FillShared is like Fill, but inserts shared as the record's first field. A large one is not copied.
@@ -57,6 +58,9 @@ func (q *Queue) FillShared(s *Slot, frame []byte, shared Shared, h *Header) {
 	if shared.Bytes == nil {
 		q.Fill(s, frame, h)
 		return
+	}
+	if shared.Fresh {
+		q.budget.discard(int64(len(shared.Bytes)))
 	}
 	frameLen := FrameLen(frame, shared)
 	head := binary.BigEndian.AppendUint32(h.Start(nil, frameLen-HeaderLen), uint32(shared.Count))

@@ -60,7 +60,7 @@ func TestSharedValueIsCountedButNeverReused(t *testing.T) {
 		q.Init(budget, 0, nil)
 		slot := q.Hold()
 		q.AddFrames([]byte("event"), nil)
-		q.FillShared(slot, append(budget.NewFrame(4), "stat"...), Shared{len(value), value}, h)
+		q.FillShared(slot, append(budget.NewFrame(4), "stat"...), Shared{Count: len(value), Bytes: value}, h)
 		if budget.Used() != int64(len(want)) {
 			t.Fatalf("the budget counts %d bytes, want %d", budget.Used(), len(want))
 		}
@@ -77,5 +77,20 @@ func TestSharedValueIsCountedButNeverReused(t *testing.T) {
 		if &budget.NewFrame(len(value) - HeaderLen)[0] == &value[0] {
 			t.Fatal("a new frame would overwrite the value")
 		}
+	}
+}
+
+func TestSharedListCountsAsGarbageOnce(t *testing.T) {
+	list, budget := make([]byte, 500_000), NewBudget(0)
+	for reader := range 10 {
+		var q Queue
+		q.Init(budget, 0, nil)
+		q.FillShared(q.Hold(), budget.NewFrame(0), Shared{Count: 1, Bytes: list, Fresh: reader == 0}, &Header{})
+		for b := q.Take(); b != nil; b = q.Take() {
+			q.Put(b)
+		}
+	}
+	if got := budget.garbage.Load(); got != int64(len(list)) {
+		t.Errorf("ten readers leave %d bytes of garbage, want %d", got, len(list))
 	}
 }

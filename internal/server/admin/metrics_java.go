@@ -15,7 +15,7 @@ import (
 // because dashboards and scripts ask for them.
 func (*Admin) foreignMetrics() []Metric {
 	const (
-		noCache = "there is no response cache"
+		noCache = "there is no cache of whole responses"
 		noPool  = "there is no commit worker pool"
 		noScan  = "the applier does not scan session queues"
 		noChain = "there is no chain of request processors"
