@@ -210,11 +210,12 @@ export const tests = {
     assert.equal(await tab.card('Value').locator('.line-number').count(), 6);
     await tab.inspect('yaml');
     await tab.row('owner').click();
-    await tab.shows(tab.card('Value'), 'It may be Latin-1');
-    await tab.press('Edit');
-    await tab.field('Stored as').selectOption('Latin-1');
+    await tab.shows(tab.card('Value'), 'choose its character set');
+    await tab.shows(tab.card('Value'), 'fc 6c 6c');
     await tab.glance('charset');
-    await tab.confirm('Edit');
+    await tab.field('Character set').selectOption('Latin-1');
+    await tab.shows(tab.card('Value'), 'Müller');
+    await tab.press('Edit');
     await tab.field('New value').fill((await tab.field('New value').inputValue()).replace('Köln', 'Zürich'));
     await save(tab);
     assert.equal((await stored(site, '/forms/owner'))?.toString('latin1'), latin.toString('latin1').replace('Köln', 'Zürich'));
@@ -291,10 +292,10 @@ export const tests = {
     assert.equal(String(await stored(site, '/bytes/crlf')), 'a=9\r\nb=2\nc=3\r\n');
 
     await tab.row('gbk').click();
+    await tab.shows(tab.card('Value'), 'd6 d0 ce c4');
+    await tab.field('Character set').selectOption('GBK');
     await tab.shows(tab.card('Value'), '中文配置');
     await tab.press('Edit');
-    await tab.field('Stored as').selectOption('GBK');
-    await tab.confirm('Edit');
     await tab.field('New value').fill('中文中');
     await save(tab);
     assert.equal((await stored(site, '/bytes/gbk'))?.toString('hex'), 'd6d0cec4d6d0');

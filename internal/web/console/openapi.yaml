@@ -1252,7 +1252,7 @@ components:
       description: Read the past, from the files of --from.
       schema: { $ref: "#/components/schemas/Moment" }
     valueFormat: { name: format, in: query, description: The default is a guess., schema: { type: string, enum: [text, json, xml, hex, yaml, properties] } }
-    charset: { name: charset, in: query, description: The default is a guess., schema: { type: string, enum: [utf-8, gbk, iso-8859-1] } }
+    charset: { name: charset, in: query, description: The default is UTF-8. A value that is not valid in it is shown as hex., schema: { type: string, enum: [utf-8, gbk, iso-8859-1] } }
     packing: { name: packing, in: query, description: The default is a guess., schema: { type: string, enum: [none, gzip, zlib] } }
     ensemble:
       name: ensemble

@@ -82,12 +82,23 @@ func (q *Query) match(n *subtree.Node) (m *Match) {
 		m = find(q.Path, n.Path, "name")
 	}
 	if m == nil && len(n.Data) > 0 {
-		m = find(q.Pattern, value.Open(n.Data, value.View{Format: value.Text}).Text(), "value")
+		m = findInValue(q.Pattern, n.Data)
 	}
 	if m != nil {
 		m.Path, m.Label = n.Path, label
 	}
 	return m
+}
+
+// findInValue tries each character set for text that is not UTF-8.
+func findInValue(pattern *regexp.Regexp, data []byte) *Match {
+	v := value.Open(data, value.View{Format: value.Text})
+	for _, v.Charset = range []string{value.UTF8, value.GBK, value.Latin1} {
+		if m := find(pattern, v.Text(), "value"); m != nil || !v.NeedsCharset {
+			return m
+		}
+	}
+	return nil
 }
 
 func find(pattern *regexp.Regexp, text, in string) *Match {

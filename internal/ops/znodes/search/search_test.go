@@ -49,3 +49,20 @@ func TestExcerptHasWholeCharacters(t *testing.T) {
 		t.Errorf("the excerpt is %q", all)
 	}
 }
+
+func TestEachCharacterSetIsSearched(t *testing.T) {
+	for _, c := range []struct {
+		data, pattern string
+		found         bool
+	}{
+		{"city=Köln", "Köln", true},
+		{"city=K\xf6ln", "Köln", true},
+		{"city=\xb1\xb1\xbe\xa9", "北京", true},
+		{"city=K\xf6ln", "Bonn", false},
+		{"city=Köln", "KÃ¶ln", false}, // UTF-8 is not read as Latin-1
+	} {
+		if m := findInValue(regexp.MustCompile(c.pattern), []byte(c.data)); (m != nil) != c.found {
+			t.Errorf("%s in %q: got %+v", c.pattern, c.data, m)
+		}
+	}
+}

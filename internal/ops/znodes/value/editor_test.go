@@ -12,11 +12,11 @@ import (
 
 func TestGuess(t *testing.T) {
 	for data, want := range map[string]string{
-		"owner=M\xfcller\ncity=K\xf6ln\n": "properties gbk",
+		"owner=M\xfcller\ncity=K\xf6ln\n": "hex utf-8",
 		"caf\xe9 \xe0 5\xb0":              "hex utf-8",
-		"id\xba\xc5":                      "text gbk", // id号
-		"a" + gbkHello + "b":              "text gbk",
-		"\x94\xb5\x93\xfe\x8e\xec":        "text gbk", // 數據庫
+		"id\xba\xc5":                      "hex utf-8", // id号
+		"a" + gbkHello + "b":              "hex utf-8",
+		"\x94\xb5\x93\xfe\x8e\xec":        "hex utf-8", // 數據庫
 		"a\xe9\x01":                       "hex utf-8",
 		"\xff\xfe":                        "hex utf-8",
 		"# db\nhosts:\n  - a\nport: 1":    "yaml utf-8",
@@ -48,7 +48,11 @@ func TestIndented(t *testing.T) {
 		{"too deep", strings.Repeat("[", 50) + strings.Repeat("]", 50), "", "", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Open([]byte(c.data), View{})
+			view := View{}
+			if strings.Contains(c.data, gbkHello) {
+				view.Charset = GBK
+			}
+			v := Open([]byte(c.data), view)
 			if got := v.Indented(); got != c.indented {
 				t.Fatalf("got  %q\nwant %q", got, c.indented)
 			}

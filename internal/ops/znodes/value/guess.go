@@ -3,6 +3,7 @@
 package value
 
 import (
+	"bytes"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -12,16 +13,13 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 )
 
-// guessCharset returns GBK for text that is valid only in that. Much Latin-1 is too, so Open adds a note.
-func guessCharset(data []byte) string {
-	if utf8.Valid(data) {
-		return UTF8
+// isLegacyText reports whether data may be text in a character set such as GBK or Latin-1. Most Latin-1 is valid
+// GBK too, so only a person can tell which.
+func isLegacyText(data []byte) bool {
+	isControl := func(r rune) bool {
+		return r < utf8.RuneSelf && unicode.IsControl(r) && !strings.ContainsRune(whiteSpace, r)
 	}
-	text := decode(data, GBK)
-	if !strings.ContainsRune(text, utf8.RuneError) && subtree.IsText([]byte(text)) {
-		return GBK
-	}
-	return UTF8
+	return !utf8.Valid(data) && !bytes.ContainsFunc(data, isControl)
 }
 
 func (v *Value) guessFormat() string {
@@ -59,18 +57,4 @@ func consistsOf(text string, entry *regexp.Regexp) bool {
 		}
 	}
 	return entries > 0 && strings.Contains(text, "\n")
-}
-
-// MayMisencode reports whether text adds a character to v that Latin-1 would store as other bytes than GBK.
-func (v *Value) MayMisencode(text string) bool {
-	if v.Charset != GBK || v.Format == Hex {
-		return false
-	}
-	old := v.Text()
-	for r := rune(utf8.RuneSelf); r <= unicode.MaxLatin1; r++ {
-		if strings.ContainsRune(text, r) && !strings.ContainsRune(old, r) {
-			return true
-		}
-	}
-	return false
 }

@@ -53,10 +53,10 @@ func commonView(values ...[]byte) (view View, ok bool) {
 	hasUTF8 := false
 	for _, data := range values {
 		v := Open(data, View{})
-		if data == nil || v.Format == Hex {
+		if data == nil || v.Format == Hex && !v.NeedsCharset {
 			return view, false
 		}
-		if v.Charset != UTF8 {
+		if v.NeedsCharset {
 			view.Charset = Latin1 // it maps every byte, so the real character set does not matter
 		} else if slices.ContainsFunc(v.plain, func(b byte) bool { return b >= utf8.RuneSelf }) {
 			hasUTF8 = true

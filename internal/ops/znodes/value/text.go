@@ -68,13 +68,14 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 		}
 		return from[:len(from)-len(rest)]
 	}
-	lineEnd := []byte("\n")
+	lineEnd, addsUTF8 := []byte("\n"), false
 	for _, e := range edits(shown, strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
 		out = append(out, take(e.Start)...)
 		if strings.ContainsRune(e.New, utf8.RuneError) && (charset != UTF8 || !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0) {
 			return nil, errors.New("the edited part contains binary bytes that cannot be saved as text: " +
 				"edit the value as hex")
 		}
+		addsUTF8 = addsUTF8 || charset == UTF8 && utf8.RuneCountInString(e.New) < len(e.New)
 		added, err := encode(e.New, charset)
 		if err != nil {
 			return nil, err
@@ -88,6 +89,9 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 	if out = append(out, rest...); decode(out, charset) != decode([]byte(text), UTF8) { // as when \r meets \n
 		return nil, errors.New("the edit would merge adjacent bytes into a different character or line ending: " +
 			"edit the value as hex")
+	}
+	if addsUTF8 && isLegacyText(out) {
+		return nil, errors.New("the edit would mix UTF-8 with another character set: choose that of the value first")
 	}
 	return out, nil
 }

@@ -29,7 +29,7 @@ const (
 	Plain, Gzip, Zlib    = "none", "gzip", "zlib"
 )
 
-// A View says how to read data. [Open] guesses the fields that are empty.
+// A View says how to read data. [Open] guesses an empty format or packing. An empty character set is UTF-8.
 type View struct {
 	Format  string `json:"format"`
 	Charset string `json:"charset"`
@@ -50,10 +50,11 @@ func (v View) Check() error {
 
 // A Value is data in a view.
 type Value struct {
-	View         // without empty fields
-	Data  []byte // as the server has it; nil is null
-	plain []byte // unpacked
-	note  string // why it is not unpacked, or that its character set is in doubt
+	View                // without empty fields
+	Data         []byte // as the server has it; nil is null
+	NeedsCharset bool   // it may be text, but it is not UTF-8, and the view has named no character set
+	plain        []byte // unpacked
+	note         string // why it is not unpacked, or that it needs a character set
 }
 
 // Open reads data in a view. Data that it cannot unpack stays as it is, and gets a note.
@@ -74,10 +75,10 @@ func Open(data []byte, view View) *Value {
 		}
 	}
 	if v.Charset == "" {
-		v.Charset = guessCharset(v.plain)
-		if v.Charset == GBK {
-			v.note = strings.TrimSpace(v.note + " The value is not UTF-8, so it is shown as GBK. It may be Latin-1.")
-		}
+		v.Charset, v.NeedsCharset = UTF8, isLegacyText(v.plain)
+	}
+	if v.NeedsCharset {
+		v.note = strings.TrimSpace(v.note + " The value is not UTF-8. If it is text, choose its character set.")
 	}
 	if v.Format == "" {
 		v.Format = v.guessFormat()

@@ -138,7 +138,7 @@ func save(r request, b *edit) error {
 		apply, compare = before.EditIndented, value.CompareIndented
 	}
 	if !b.Null {
-		if b.View.Charset == "" && before.MayMisencode(*b.Text) {
+		if before.NeedsCharset && b.View.Format != value.Hex {
 			return api.BadRequest("the value may be GBK or Latin-1, so name the charset in the view")
 		}
 		if after, err = apply(*b.Text); err != nil {

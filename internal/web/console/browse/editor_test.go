@@ -143,11 +143,13 @@ func TestEveryWriteOfTheEditorIsChecked(t *testing.T) {
 	})
 }
 
-func TestSaveGuessesNoCharacterSetForWesternLetters(t *testing.T) {
+func TestSaveGuessesNoCharacterSet(t *testing.T) {
 	consoletest.OnAnyServer(t, func(t *testing.T) {
 		s := newSite(t)
 		body := object{"path": "/n", "cZxid": s.Create("/n", "M\xfcller"), "dataVersion": 0, "text": "Jürgen"}
 		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusBadRequest, "name the charset")
+		digits := object{"path": "/n", "cZxid": body["cZxid"], "dataVersion": 0, "text": "8080"} // text, or hex?
+		s.Do("PUT", "/api/v1/znode", digits).Want(http.StatusBadRequest, "name the charset")
 		body["view"] = object{"charset": "iso-8859-1"}
 		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusOK)
 		s.want("/n", "J\xfcrgen")

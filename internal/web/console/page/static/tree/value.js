@@ -6,8 +6,7 @@ import { announceDrafts, draftKey, drafts } from '../frame/drafts.js';
 import { fill, h, refill } from '../lib/dom.js';
 import { bytes, sentence } from '../lib/format.js';
 import { code, withLineNumbers } from '../ui/code.js';
-import { button, card, checkbox, field, iconButton, segments, select } from '../ui/controls.js';
-import { openDialog } from '../ui/dialog.js';
+import { button, card, checkbox, iconButton, segments, select } from '../ui/controls.js';
 import { notice } from '../ui/states.js';
 import { copyText } from '../ui/toast.js';
 import { whatHappened } from './merge.js';
@@ -36,8 +35,6 @@ export function valueCard({ writable }, path, read) {
   let znode;
   /** @type {Draft | undefined} The one in the editor. */
   let editing;
-  /** The editor opens once the value has been read in the chosen character set. */
-  let editsNext = false;
 
   function draw() {
     const kept = drafts.get(key);
@@ -81,28 +78,10 @@ export function valueCard({ writable }, path, read) {
   }
 
   function edit() {
-    if (znode?.value.view.charset === 'gbk' && znode.value.view.format !== 'hex' && !chosen.charset) {
-      askForCharset();
-      return;
-    }
     if (znode) drafts.set(key, { base: znode, chosen: { ...chosen }, text: textOf(znode), isNull: znode.value.null });
     draw();
     read(); // for the draft's ACL
     body.querySelector('textarea')?.focus();
-  }
-
-  // Most Latin-1 text is also valid GBK, and a wrong guess would save new characters as other bytes.
-  function askForCharset() {
-    const menu = select({ '': '', gbk: charsets.gbk, 'iso-8859-1': charsets['iso-8859-1'] }, '', { required: true });
-    const run = async () => {
-      Object.assign(chosen, { charset: menu.value });
-      editsNext = true;
-      read();
-    };
-    openDialog('Edit the value', {
-      content: field('Stored as', menu, 'The value is not UTF-8. Your changes will be saved in this character set.'),
-      action: { label: 'Edit', run },
-    });
   }
 
   function closeEditor() {
@@ -154,9 +133,6 @@ export function valueCard({ writable }, path, read) {
       const draft = drafts.get(key);
       if (draft && latest) draft.acl = latest.acl;
       draw();
-      if (!editsNext || latest?.value.view.charset !== chosen.charset) return;
-      editsNext = false;
-      edit();
     },
   };
 }
