@@ -4,7 +4,6 @@ package value
 
 import (
 	"path"
-	"regexp"
 	"strings"
 )
 
@@ -44,7 +43,7 @@ func withoutMark(data []byte, charset string) string {
 	return strings.TrimPrefix(decode(data, charset), bom)
 }
 
-// syntax returns the format in which a new text for v must parse, or "".
+// syntax returns the format in which a new text for v must parse. It may be "", or one without a syntax.
 func (v *Value) syntax(name, text string) string {
 	old, named := withoutMark(v.plain, v.Charset), formatsByExtension[strings.ToLower(path.Ext(name))]
 	switch {
@@ -61,9 +60,9 @@ func (v *Value) syntax(name, text string) string {
 	case isBlank(old) && named != "":
 		return named
 	case isBlank(old):
-		return resembled(text)
+		return formatOf(text)
 	}
-	for _, format := range []string{named, resembled(old)} {
+	for _, format := range []string{named, formatOf(old)} {
 		if format != "" && findFlaw(old, format) == nil {
 			return format
 		}
@@ -72,27 +71,3 @@ func (v *Value) syntax(name, text string) string {
 }
 
 func isBlank(text string) bool { return strings.TrimSpace(text) == "" }
-
-var (
-	// A template such as {{name}} or {0} begins with a brace too, but has no key after it.
-	likeObject = regexp.MustCompile(`^\{\s*(?:["'“‘}]|[\pL\w]+"?\s*[:：]|$)`)
-	// An address such as [::1]:80, and the section of an INI file, begin with a bracket too.
-	likeArray = regexp.MustCompile(`^\[\s*(?:[{\["'“]|(?:-?[\d.]+|true|false|null)\s*[,，]|(?:-?\d+|true|false|null)?\s*\]$)`)
-	likeXML   = regexp.MustCompile(`^<[\pL?!]`)
-)
-
-// resembled returns the format that a text is meant to have, even with a mistake in it, or "".
-func resembled(text string) string {
-	text = strings.TrimSpace(text)
-	switch {
-	case likeObject.MatchString(text), likeArray.MatchString(text):
-		return JSON
-	case likeXML.MatchString(text):
-		return XML
-	case consistsOf(text, propertyLine):
-		return ""
-	case consistsOf(text, yamlLine), strings.Contains(text, "\n") && isYAMLCollection(text):
-		return YAML
-	}
-	return ""
-}

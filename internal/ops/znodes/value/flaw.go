@@ -215,13 +215,6 @@ func repeatedKey(n *yaml.Node) *yaml.Node {
 	return nil
 }
 
-// isYAMLCollection tells YAML from prose, which is a valid scalar.
-func isYAMLCollection(text string) bool {
-	var document yaml.Node
-	err := yaml.Unmarshal([]byte(asYAML11(text)), &document)
-	return err == nil && len(document.Content) > 0 && len(document.Content[0].Content) > 0
-}
-
 // offsetOf returns the offset of a character. Lines and columns count from 1.
 func offsetOf(text string, line, column int) int {
 	for offset, r := range text {

@@ -22,14 +22,36 @@ func isLegacyText(data []byte) bool {
 	return !utf8.Valid(data) && !bytes.ContainsFunc(data, isControl)
 }
 
-func (v *Value) guessFormat() string {
+// defaultFormat returns the format in which v is shown unless the view names one.
+func (v *Value) defaultFormat() string {
 	if v.Charset == UTF8 && !subtree.IsText(v.plain) {
 		return Hex
 	}
-	switch text := strings.TrimSpace(strings.TrimPrefix(decode(v.plain, v.Charset), bom)); {
-	case (strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[")) && json.Valid([]byte(text)):
+	text := withoutMark(v.plain, v.Charset)
+	format := formatOf(text)
+	if format == JSON && !json.Valid([]byte(text)) { // it may be HOCON or Python, whose every save would get a warning
+		return Text
+	}
+	return format
+}
+
+var (
+	// A template such as {{name}} or {0} begins with a brace too, but has no key after it.
+	likeObject = regexp.MustCompile(`^\{\s*(?:["'“‘}]|[\pL\w]+"?\s*[:：]|$)`)
+	// An address such as [::1]:80, and the section of an INI file, begin with a bracket too.
+	likeArray = regexp.MustCompile(`^\[\s*(?:[{\["'“]|(?:-?\d[\d.eE+-]*|true|false|null)\s*[,，]|` +
+		`(?:-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)?\s*\]$)`)
+	likeXML      = regexp.MustCompile(`^<[\pL_?!]`)
+	propertyLine = regexp.MustCompile(`^[\pL\d_.\[\]/-]+[ \t]*=`)
+	yamlLine     = regexp.MustCompile(`^(?:---|\.\.\.|%YAML|-|[^=]+:)(?:\s|$)`)
+)
+
+// formatOf returns the format that a text is meant to have, even with a mistake in it.
+func formatOf(text string) string {
+	switch text = strings.TrimSpace(text); {
+	case likeObject.MatchString(text), likeArray.MatchString(text):
 		return JSON
-	case strings.HasPrefix(text, "<") && strings.HasSuffix(text, ">"):
+	case likeXML.MatchString(text):
 		return XML
 	case consistsOf(text, propertyLine):
 		return Properties
@@ -38,11 +60,6 @@ func (v *Value) guessFormat() string {
 	}
 	return Text
 }
-
-var (
-	propertyLine = regexp.MustCompile(`^[\pL\d_.\[\]/-]+[ \t]*=`)
-	yamlLine     = regexp.MustCompile(`^(?:---|-|[\pL\d_./"'-]+:)(?:\s|$)`)
-)
 
 // consistsOf reports whether text has several lines, and each is an entry, a comment or indented.
 func consistsOf(text string, entry *regexp.Regexp) bool {

@@ -81,7 +81,7 @@ func Open(data []byte, view View) *Value {
 		v.note = strings.TrimSpace(v.note + " The value is not UTF-8. If it is text, choose its character set.")
 	}
 	if v.Format == "" {
-		v.Format = v.guessFormat()
+		v.Format = v.defaultFormat()
 	}
 	return v
 }
