@@ -174,39 +174,19 @@ func splitJSON(text string) (pieces []piece) {
 	if !json.Valid([]byte(text)) {
 		return nil
 	}
-	for text != "" {
-		rest := strings.TrimLeft(text, whiteSpace)
-		kind, size := firstOfJSON(rest)
-		pieces = append(pieces, piece{kind, text[:len(text)-len(rest)], rest[:size]})
-		text = rest[size:]
+	tokens := newJSONTokens(text)
+	for gap, token := tokens.next(); token != ""; gap, token = tokens.next() {
+		if i := strings.IndexAny(gap, ",:"); i >= 0 {
+			pieces = append(pieces, piece{punctuation[gap[i]], gap[:i], gap[i : i+1]})
+			gap = gap[i+1:]
+		}
+		pieces = append(pieces, piece{punctuation[token[0]], gap, token})
 	}
 	return pieces
 }
 
-// firstOfJSON returns the first token in a rest of valid JSON.
-func firstOfJSON(text string) (kind pieceKind, size int) {
-	switch text[0] {
-	case '{', '[':
-		return opening, 1
-	case '}', ']':
-		return closing, 1
-	case ',':
-		return comma, 1
-	case ':':
-		return colon, 1
-	case '"':
-		for size = 1; text[size] != '"'; size++ {
-			if text[size] == '\\' {
-				size++
-			}
-		}
-		return atom, size + 1
-	}
-	if end := strings.IndexAny(text, ",]}"+whiteSpace); end >= 0 {
-		return atom, end
-	}
-	return atom, len(text)
-}
+// punctuation has the kinds of the pieces of JSON, by their first byte. All others are atoms.
+var punctuation = map[byte]pieceKind{'{': opening, '[': opening, '}': closing, ']': closing, ',': comma, ':': colon}
 
 // splitXML takes white space for a gap only if it has a line end. The space in <a> </a> is content.
 func splitXML(text string) (pieces []piece) {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"strings"
 )
 
@@ -34,71 +35,66 @@ func parseJSON(text string) *node {
 	if len(text) > maxIndented || !json.Valid([]byte(text)) {
 		return nil
 	}
-	p := &jsonParser{text}
-	p.space()
-	return p.node(0)
+	tokens := newJSONTokens(text)
+	_, first := tokens.next()
+	return tokens.node(first, 0)
 }
 
-// A jsonParser holds the rest of a valid text.
-type jsonParser struct{ rest string }
-
-func (p *jsonParser) take(size int) (text string) {
-	text, p.rest = p.rest[:size], p.rest[size:]
-	return text
+// jsonTokens reads a valid text. It cuts each token out of the source, so numbers and escapes keep their spelling.
+type jsonTokens struct {
+	*jsontext.Decoder
+	text string
 }
 
-func (p *jsonParser) space() string {
-	return p.take(len(p.rest) - len(strings.TrimLeft(p.rest, whiteSpace)))
+func newJSONTokens(text string) jsonTokens {
+	// Like json.Valid, it accepts repeated names and half a surrogate pair.
+	lenient := []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+	return jsonTokens{jsontext.NewDecoder(strings.NewReader(text), lenient...), text}
 }
 
-func (p *jsonParser) token() string {
-	_, size := firstOfJSON(p.rest)
-	return p.take(size)
+// next returns a token, or "" at the end. The gap before it has white space, and any comma or colon.
+func (t jsonTokens) next() (gap, token string) {
+	start := t.InputOffset()
+	if _, err := t.ReadToken(); err != nil {
+		return "", ""
+	}
+	source := t.text[start:t.InputOffset()]
+	token = strings.TrimLeft(source, whiteSpace+",:")
+	return source[:len(source)-len(token)], token
 }
 
-func (p *jsonParser) since(start string) string { return start[:len(start)-len(p.rest)] }
-
-func (p *jsonParser) node(depth int) *node {
+// node reads the rest of the value whose first token has just been read.
+func (t jsonTokens) node(first string, depth int) *node {
 	if depth > maxDepth {
 		return nil
 	}
-	start, n, sum := p.rest, new(node), sha256.New()
-	first := p.token()
+	start, n, sum := int(t.InputOffset())-len(first), new(node), sha256.New()
 	sum.Write([]byte(first))
-	for open := first == "{" || first == "["; open; {
-		e := entry{lead: p.space(), first: len(n.entries) == 0}
-		if kind, _ := firstOfJSON(p.rest); kind == closing {
-			n.tail = e.lead
-			p.token()
+	for first == "{" || first == "[" {
+		gap, token := t.next()
+		if token == "}" || token == "]" {
+			n.tail = gap
 			break
 		}
-		if first == "{" {
-			e.key, e.name = p.key()
+		e := entry{lead: gap, first: len(n.entries) == 0}
+		if !e.first {
+			n.entries[len(n.entries)-1].trail, e.lead, _ = strings.Cut(gap, ",")
 		}
-		e.value = p.node(depth + 1)
+		if first == "{" {
+			key := token
+			json.Unmarshal([]byte(key), &e.name) // the text is valid
+			gap, token = t.next()
+			e.key = key + gap
+		}
+		e.value = t.node(token, depth+1)
 		if e.value == nil {
 			return nil
 		}
 		sum.Write([]byte(e.name + "\x00" + e.value.id))
-		e.trail = p.space()
-		open = p.token() == ","
-		if !open {
-			n.tail, e.trail = e.trail, ""
-		}
 		n.entries = append(n.entries, e)
 	}
-	n.text, n.id = p.since(start), hex.EncodeToString(sum.Sum(nil)[:16])
+	n.text, n.id = t.text[start:t.InputOffset()], hex.EncodeToString(sum.Sum(nil)[:16])
 	return n
-}
-
-// key reads up to the value of a member.
-func (p *jsonParser) key() (key, name string) {
-	start := p.rest
-	json.Unmarshal([]byte(p.token()), &name) // the text is valid
-	p.space()
-	p.token()
-	p.space()
-	return p.since(start), name
 }
 
 // members returns the entries of an object by their names. It returns nil for any other value, and if a name repeats.
