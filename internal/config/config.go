@@ -145,6 +145,7 @@ type Config struct {
 	SecretFiles []string
 	// Warnings are complete lines for the log, in a stable order.
 	Warnings        []string
+	RoutineWarnings []string // those that a healthy server has, or that the doctor reports in its own words
 	IgnoredJVMFlags []string // one of the Warnings lists them too
 }
 

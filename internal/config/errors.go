@@ -5,6 +5,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 
 	"paddock/internal/sys/display"
@@ -18,6 +19,7 @@ type Problem struct {
 	Key    string // "" when the line or the file as a whole is at fault
 	Value  string // "" when the key is missing; masked when the key is a secret
 	Reason string
+	Denied bool // this user may not read the file
 }
 
 func (p *Problem) Error() string {
@@ -49,12 +51,24 @@ func (p Problems) Unwrap() []error {
 // findings are what the reader of a source has to tell the operator.
 type findings struct {
 	warnings []string
+	routine  []string // see Config.RoutineWarnings
 	problems Problems
 }
 
 // refuse records a problem. It masks the value if the key is a secret.
 func (f *findings) refuse(o Origin, key, value, reason string) {
 	f.problems = append(f.problems, &Problem{Origin: o, Key: printable(key), Value: mask(key, value), Reason: reason})
+}
+
+// refuseFile records a problem with a file that cannot be used because of err.
+func (f *findings) refuseFile(o Origin, reason string, err error) {
+	f.problems = append(f.problems, &Problem{Origin: o, Reason: reason, Denied: errors.Is(err, fs.ErrPermission)})
+}
+
+// warnRoutinely records one of Config.RoutineWarnings.
+func (f *findings) warnRoutinely(format string, args ...any) {
+	f.warn(format, args...)
+	f.routine = append(f.routine, fmt.Sprintf(format, args...))
 }
 
 func (f *findings) warn(format string, args ...any) {

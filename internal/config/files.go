@@ -29,13 +29,15 @@ func readBounded(r io.Reader, most int64) ([]byte, error) {
 	return data, err
 }
 
-// plainOS drops the operation and the path, which the Problem names already.
-func plainOS(err error) string {
+// withoutPath drops the operation and the path, which the Problem names already.
+func withoutPath(err error) error {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
-		return pe.Err.Error()
+		return pe.Err
 	}
-	return err.Error()
+	return err
 }
+
+func plainOS(err error) string { return withoutPath(err).Error() }
 
 // latin1 decodes ISO-8859-1.
 func latin1(data []byte) string {

@@ -262,7 +262,7 @@ func (l *loader) readMyID() {
 	}
 	id, err := ReadMyID(file)
 	if err != nil {
-		l.refuse(Origin{file, 1}, "", "", err.Error())
+		l.refuseFile(Origin{file, 1}, err.Error(), err)
 		return
 	}
 	l.cfg.Ensemble.ServerID = id
@@ -272,7 +272,7 @@ func (l *loader) readMyID() {
 func ReadMyID(file string) (int64, error) {
 	data, err := readFile(file)
 	if err != nil {
-		return 0, errors.New(plainOS(err))
+		return 0, withoutPath(err)
 	}
 	if err := textfile.Check(data); err != nil {
 		return 0, err
@@ -403,10 +403,11 @@ func (l *loader) checkDistributed() {
 	}
 	if id < 0 && !listed {
 		reason := "the file is missing; it holds this server's id, the N of its server.N line"
-		if _, err := os.Stat(myid); errors.Is(err, os.ErrPermission) {
+		_, err := os.Stat(myid)
+		if errors.Is(err, os.ErrPermission) {
 			reason = plainOS(err)
 		}
-		l.refuse(Origin{File: myid}, "", "", reason)
+		l.refuseFile(Origin{File: myid}, reason, err)
 		return
 	}
 	if !listed {
@@ -436,7 +437,7 @@ func (l *loader) checkReach() {
 			hint += ", and quorumListenOnAllIPs=true if it is to listen on every address"
 		}
 		if m.Reach() != quorum.Network && (m.ID != e.ServerID || e.ReconfigEnabled) {
-			l.warn("%s: server.%d=%s: %s: %s", l.memberOrigin(), m.ID, m, why, hint)
+			l.warnRoutinely("%s: server.%d=%s: %s: %s", l.memberOrigin(), m.ID, m, why, hint)
 		}
 	}
 }

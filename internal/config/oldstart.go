@@ -32,9 +32,9 @@ func (f *jvmFlags) oldStart(now *shellVars, dir string) {
 	}
 	for _, file := range filepath.SplitList(now.env("PADDOCK_OPTION_FILES")) {
 		if _, err := readFile(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			f.refuse(Origin{File: file}, "", "",
+			f.refuseFile(Origin{File: file},
 				"may have Java options that secure the server, but cannot be read: "+plainOS(err)+
-					"; let the server's user read it, or leave it out of PADDOCK_OPTION_FILES")
+					"; let the server's user read it, or leave it out of PADDOCK_OPTION_FILES", err)
 			continue
 		}
 		old.source(file)

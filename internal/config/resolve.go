@@ -70,7 +70,7 @@ func (l *loader) resolveDirs() {
 		dir, ok := l.given(key)
 		ok = ok && !l.failed(key)
 		if ok && dir != "" && !filepath.IsAbs(dir) && !strings.HasPrefix(dir, "./") && l.cfg.Given[key].Origin.File != l.src.BaseName {
-			l.warn("%s: %s=%s is relative to the working directory: %s", l.cfg.Given[key].Origin, key,
+			l.warnRoutinely("%s: %s=%s is relative to the working directory: %s", l.cfg.Given[key].Origin, key,
 				printable(dir), vfs.Abs(dir))
 		}
 		if ok && filepath.Base(dir) == datadir.Version2 {

@@ -50,14 +50,22 @@ func (q *Members) Close() {
 	}
 }
 
+// A MembersError refuses the TLS or SASL settings between servers. It does not wrap its cause, because ExitStatus
+// would take a missing file for a data directory.
+type MembersError struct {
+	Layer string
+	Cause error
+}
+
+func (e *MembersError) Error() string { return fmt.Sprintf("%s between servers: %v", e.Layer, e.Cause) }
+
 // load reads the stores and the JAAS file. It returns the reasons for which they are refused.
 func (q *Members) load(cfg *config.Config, log *slog.Logger) (refusals []error) {
-	// The errors are not wrapped: ExitStatus would take a missing file for a data directory.
 	if err := q.loadTLS(cfg, log); err != nil {
-		refusals = append(refusals, fmt.Errorf("TLS between servers: %v", err))
+		refusals = append(refusals, &MembersError{"TLS", err})
 	}
 	if err := q.loadSASL(cfg, log); err != nil {
-		refusals = append(refusals, fmt.Errorf("SASL between servers: %v", err))
+		refusals = append(refusals, &MembersError{"SASL", err})
 	}
 	if len(refusals) > 0 {
 		return refusals

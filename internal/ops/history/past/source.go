@@ -91,7 +91,8 @@ func parseName(name string) (*Files, error) {
 
 // configError tells a wrong file from one that this user may not read, or whose myid this user may not read.
 func configError(name string, err error) error {
-	if strings.Contains(err.Error(), fs.ErrPermission.Error()) { // a config.Problem keeps only the text
+	problems, _ := errors.AsType[config.Problems](err)
+	if slices.ContainsFunc(problems, func(p *config.Problem) bool { return p.Denied }) {
 		return fmt.Errorf("%w; run the command as the server's user", err)
 	}
 	return fmt.Errorf("%s is neither a directory nor a valid zoo.cfg: %w", name, err)

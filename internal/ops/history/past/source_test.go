@@ -11,10 +11,10 @@ import (
 
 // The tests may run as root, who can read every file, so this one makes up the problems.
 func TestUnreadableConfigIsNotCalledInvalid(t *testing.T) {
-	for reason, want := range map[string]string{"permission denied": "as the server's user", "is not a whole number": "nor a valid zoo.cfg"} {
-		err := configError("zoo.cfg", config.Problems{{Origin: config.Origin{File: "data/myid"}, Reason: reason}})
+	for denied, want := range map[bool]string{true: "as the server's user", false: "nor a valid zoo.cfg"} {
+		err := configError("zoo.cfg", config.Problems{{Reason: `"permission denied" is not a number`, Denied: denied}})
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", reason, err)
+			t.Errorf("denied %t: %v", denied, err)
 		}
 	}
 }

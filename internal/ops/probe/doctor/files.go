@@ -162,7 +162,13 @@ func (e *exam) fileError(s *server, level, check string, err error) {
 
 // plain returns an error of storage without its prefix and its advice.
 func plain(err error) string {
-	text, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "storage: "), " (nothing was changed")
+	text := strings.TrimPrefix(err.Error(), "storage: ")
+	if e, ok := errors.AsType[*storage.CorruptError](err); ok {
+		text = strings.Replace(text, " ("+e.Hint+")", "", 1)
+	}
+	if e, ok := errors.AsType[*storage.GapError](err); ok {
+		text = strings.Replace(text, " ("+e.Hint+")", "", 1)
+	}
 	return text
 }
 

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -67,25 +66,20 @@ func (e *exam) findServers() {
 	}
 }
 
-// quietWarnings are parts of the warnings of config.Load that a healthy server has, or that
-// checkAddresses or noteSettings repeats.
-var quietWarnings = []string{"accepted without effect", "no effect on a standalone server", "ignored JVM flags",
-	"is for clients", "is relative to the working directory", "no other machine can connect"}
-
 func (e *exam) addFile(file string) {
 	s := &server{name: file, container: image.Existing(e.Env, file)}
 	bootstrapped := s.container != nil && s.container.Bootstrapped()
 	cfg, err := shellenv.LoadConfig(config.Source{File: file, Env: e.Env, Bootstrapped: bootstrapped,
 		Base: image.DefaultsFor(e.Environ, file), BaseName: "environment"})
 	for _, w := range cfg.Warnings {
-		if !slices.ContainsFunc(quietWarnings, func(part string) bool { return strings.Contains(w, part) }) {
+		if !slices.Contains(cfg.RoutineWarnings, w) {
 			e.find(warning, "config", s, "%s", within(file, w)).advise("Correct or remove the setting. It takes effect at the next start.")
 		}
 	}
 	problems, _ := errors.AsType[config.Problems](err)
 	for _, p := range problems {
 		switch {
-		case strings.Contains(p.Reason, fs.ErrPermission.Error()):
+		case p.Denied:
 			e.reportDenied(s, "config", within(file, p.Error()), p.File)
 		case filepath.Base(p.File) == "myid" && isMissing(filepath.Dir(p.File)):
 			e.find(failure, "myid", s, "%v", p).

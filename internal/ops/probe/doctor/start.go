@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"paddock/internal/config/credentials"
 	"paddock/internal/config/seclibs"
@@ -51,7 +50,10 @@ func (l *storesOfStart) LoadCerts(settings tlsconf.Settings, _ *slog.Logger) (cr
 }
 
 func (l *storesOfStart) explains(refusal error) bool {
-	return slices.ContainsFunc(l.errs, func(err error) bool { return strings.HasSuffix(refusal.Error(), err.Error()) })
+	if e, ok := errors.AsType[*credentials.MembersError](refusal); ok {
+		refusal = e.Cause
+	}
+	return slices.ContainsFunc(l.errs, func(err error) bool { return errors.Is(refusal, err) })
 }
 
 // startLog turns the warnings of a start into notes. A server runs with them, and some are
