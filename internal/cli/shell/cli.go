@@ -153,7 +153,7 @@ type shell struct {
 func (s *shell) options(args []string) ([]string, error) {
 	fs := s.flags()
 	if err := fs.Parse(args); err != nil {
-		return nil, s.explainFlag(s.login.FlagError(err))
+		return nil, s.explainFlag(s.login.FlagError(err), fs, args)
 	}
 	given := map[string]bool{}
 	fs.Visit(func(f *flag.Flag) { given[f.Name] = true })

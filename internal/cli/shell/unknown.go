@@ -3,6 +3,7 @@
 package shell
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -131,10 +132,16 @@ func shellFlags() (names []string) {
 	return names
 }
 
-// explainFlag adds the nearest option to the error of package flag, which has no type for it.
-func (s *shell) explainFlag(err error) error {
-	name, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: ")
-	if !unknown {
+// explainFlag adds the nearest option if fs has failed on one of args that it does not know. That is the last one
+// that it has consumed.
+func (s *shell) explainFlag(err error, fs *flag.FlagSet, args []string) error {
+	consumed := args[:len(args)-fs.NArg()]
+	if len(consumed) == 0 || errors.Is(err, flag.ErrHelp) {
+		return err
+	}
+	word, _, _ := strings.Cut(consumed[len(consumed)-1], "=")
+	name := "-" + strings.TrimLeft(word, "-")
+	if !strings.HasPrefix(word, "-") || fs.Lookup(name[1:]) != nil {
 		return err
 	}
 	if name == "-?" {

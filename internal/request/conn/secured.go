@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"errors"
-	"strings"
 	"sync"
 	"time"
 
@@ -65,20 +64,11 @@ func (s *secured) decrypt(data []byte, in *input, use func([]byte)) error {
 	switch {
 	case s.readErr != nil:
 	case err != errDrained:
-		s.readErr = explain(err)
+		s.readErr = err
 	case s.records.flooded():
 		s.readErr = errors.New("asks for too many TLS key updates")
 	}
 	return s.readErr
-}
-
-// explain rewords the error for a second handshake, which crypto/tls describes
-// only by its own type names.
-func explain(err error) error {
-	if strings.Contains(err.Error(), "clientHelloMsg") {
-		return errors.New("asks for TLS renegotiation, which is not allowed")
-	}
-	return err
 }
 
 func (s *secured) Try(b []byte) (int, error) {

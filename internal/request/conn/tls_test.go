@@ -73,7 +73,7 @@ func TestFaultsOfTLS(t *testing.T) {
 		{"no certificate", showing(tls.Certificate{}), "provide a certificate: the peer has no certificate, or", 1, 0},
 		{"another authority", showing(certtest.NewCA(t).Issue("stranger").TLS()), "unknown authority", 1, 1},
 		{"a long chain", showing(long), "longer than 64 KiB", 1, 0},
-		{"renegotiation", renegotiate, "asks for TLS renegotiation", 0, 0},
+		{"renegotiation", renegotiate, "unexpected handshake message of type *tls.clientHelloMsg", 0, 0},
 		{"a flood of key updates", func(t *testing.T, nc net.Conn) {
 			withKeyUpdates(t, nc, append(length(1<<19), make([]byte, 6000)...))
 		}, "too many TLS key updates", 0, 0},

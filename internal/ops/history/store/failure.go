@@ -74,7 +74,7 @@ func (b *bucket) explain(doing, name string, err error) error {
 	answer, answered := errors.AsType[smithy.APIError](err)
 	request, sent := errors.AsType[*url.Error](err)
 	network, _ := errors.AsType[net.Error](err)
-	_, keys, noKeys := strings.Cut(err.Error(), "get credentials: ") // the library has no type for this
+	keys, noKeys := errors.AsType[keysError](err)
 	switch {
 	case errors.Is(err, context.Canceled):
 		err = context.Canceled
@@ -96,6 +96,22 @@ func (b *bucket) explain(doing, name string, err error) error {
 		err = fmt.Errorf("%s: %w", at, request.Err)
 	}
 	return fmt.Errorf("%s %s: %w", doing, b.Path(name), err)
+}
+
+// A keysError is a failure to get the keys, for which the library has no type.
+type keysError struct{ error }
+
+func (e keysError) Unwrap() error { return e.error }
+
+// withKeysError makes every failure of source a keysError.
+func withKeysError(source aws.CredentialsProvider) aws.CredentialsProviderFunc {
+	return func(ctx context.Context) (aws.Credentials, error) {
+		keys, err := source.Retrieve(ctx)
+		if err != nil {
+			return keys, keysError{err}
+		}
+		return keys, nil
+	}
 }
 
 // An answerError is an error that the store has sent.

@@ -55,6 +55,7 @@ func openS3(ctx context.Context, url string, dial dialFunc) (*bucket, error) {
 		o.Region = cmp.Or(o.Region, "us-east-1") // what stores without regions expect
 		// Few stores besides Amazon's have a host name for each bucket.
 		o.UsePathStyle = style == "path" || (style == "auto" && o.BaseEndpoint != nil)
+		o.Credentials = withKeysError(o.Credentials)
 		o.HTTPSignerV4 = plainSigner{o.HTTPSignerV4}
 		if o.RetryMaxAttempts == 0 { // AWS_MAX_ATTEMPTS and the profile leave it to us
 			o.Retryer = newRetryer()

@@ -11,7 +11,7 @@ func TestProblem(t *testing.T) {
 	const yml, xml = "server:\n  port: 8080\n  name: shop\n", "<a>\n<b/>\n</a>"
 	edit := func(old, new string) string { return strings.Replace(yml, old, new, 1) }
 	for _, c := range []struct{ name, znode, format, old, text, want string }{
-		{"a Chinese comma", "a", "", `{"a":1}`, "{\n\"名\": 1，\"b\": 2}", "JSON. Line 2 has ‘，’ (U+FF0C) in column 7: that is not allowed after"},
+		{"a Chinese comma", "a", "", `{"a":1}`, "{\n\"名\": 1，\"b\": 2}", "JSON. Line 2 has ‘，’ (U+FF0C) in column 7: invalid character '，' after"},
 		{"a last comma", "a", "", "[1]", "[1,]", "Line 1 has ‘]’ in column 4"},
 		{"a missing bracket", "a", "", "[1]", "[\n1\n", "It ends in line 2"},
 		{"a missing quote", "a", "", "[1]", `["a`, "It ends in line 1: a bracket, a quote or a value is missing"},
@@ -29,8 +29,8 @@ func TestProblem(t *testing.T) {
 
 		{"a tab", "a", "", yml, edit("  name", "\tname"), "YAML. Line 3 has a tab in column 1"},
 		{"a space too many", "a", "", yml, edit("  name", "   name"), "Line 3 has ‘:’ in column 8"},
-		{"an open quote", "a", "", yml, edit("8080", `"8080`), "Line 2 has ‘\"’ in column 9: this quote is not closed"},
-		{"a Chinese colon", "a", "", yml, edit("name: ", "name：") + "b: 1\n", "Line 3 has ‘n’ in column 3"},
+		{"an open quote", "a", "", yml, edit("8080", `"8080`), "while scanning a quoted scalar in line 2"},
+		{"a Chinese colon", "a", "", yml, edit("name: ", "name：") + "b: 1\n", "expected ':' while scanning a simple key in line 3"},
 		{"a key twice", "a", "", yml, edit("name", "port"), "Line 3 has ‘p’ in column 3: the key port is there already"},
 		{"a control character", "a", "", yml, edit("shop", "\a"), "Line 3 has ‘\a’ (U+0007) in column 9"},
 		{"the second document", "a", "", yml, yml + "---\na: [\n", "not valid YAML"},
@@ -40,7 +40,7 @@ func TestProblem(t *testing.T) {
 		{"YAML with odd keys", "a", "", "a b: 1\nc d: 2", "a b: 1\n\tc d: 2", "not valid YAML"},
 		{"YAML by its name", "a.yml", "", "a: 1", "a: [1", "not valid YAML"},
 
-		{"a wrong end tag", "a", "", xml, "<a>\n<b></c></a>", "XML. Line 2 has ‘<’ in column 4: element <b> closed by </c>"},
+		{"a wrong end tag", "a", "", xml, "<a>\n<b></c></a>", "XML. Line 2 has ‘>’ in column 7: element <b> closed by </c>"},
 		{"Chinese quotes", "a", "", xml, "<a x=“1”/>", "Line 1 has ‘“’ (U+201C) in column 6"},
 		{"an ampersand", "a", "", xml, "<a>b & c</a>", "Line 1 has ‘&’ in column 6"},
 		{"an open element", "a", "", xml, "<a>\n<b/>", "It ends in line 2"},

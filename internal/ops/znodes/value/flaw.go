@@ -35,7 +35,7 @@ func findFlaw(text, format string) *flaw {
 	return nil
 }
 
-// describe names the line and the whole character. The parsers name a byte, which makes an ï of a Chinese comma.
+// describe names the line and the whole character, where a parser may name only a byte.
 func (f *flaw) describe(text, format string) string {
 	verdict := fmt.Sprintf("The value is not valid %s.", strings.ToUpper(format))
 	if f.offset >= len(text) {
@@ -67,8 +67,6 @@ func nameOf(r rune) string {
 	return fmt.Sprintf("‘%c’ (%[1]U)", r)
 }
 
-var namedByte = regexp.MustCompile(`^invalid character '.+?' `)
-
 // flawOfJSON uses jsontext, because encoding/json reports only where a mistake ends, which can be on another line.
 // Compact serves only to validate. Like encoding/json, it accepts repeated names.
 func flawOfJSON(text string) *flaw {
@@ -84,7 +82,7 @@ func flawOfJSON(text string) *flaw {
 	if strings.HasPrefix(text[at:], `\`) { // the parser's message would quote the following bytes
 		return &flaw{at, `a backslash must be in a string, and begin an escape such as \\, \n or \u00e9`}
 	}
-	return &flaw{at, namedByte.ReplaceAllString(e.Err.Error(), "that is not allowed ")}
+	return &flaw{at, e.Err.Error()}
 }
 
 var entityDeclaration = regexp.MustCompile(`ENTITY\s+(\S+)`)
@@ -103,7 +101,7 @@ func flawOfXML(text string) *flaw {
 		case err == io.EOF:
 			return nil
 		case err != nil:
-			return flawOfDecoder(err, start, int(dec.InputOffset()))
+			return flawOfDecoder(err, text, int(dec.InputOffset()))
 		}
 		switch t := token.(type) {
 		case xml.Directive: // a document type, which may be in another file
@@ -133,19 +131,14 @@ func flawOfXML(text string) *flaw {
 	}
 }
 
-// flawOfDecoder places an error in a token of which the decoder has read the bytes from start up to end.
-func flawOfDecoder(err error, start, end int) *flaw {
-	reason := strings.TrimPrefix(err.Error(), "xml: ")
+// flawOfDecoder places an error at the last byte that the decoder has accepted.
+func flawOfDecoder(err error, text string, end int) *flaw {
+	reason := err.Error()
 	if e, ok := errors.AsType[*xml.SyntaxError](err); ok {
 		reason = e.Msg
 	}
-	switch {
-	case strings.HasPrefix(reason, "unexpected EOF"):
-		return &flaw{end, "an element, a tag or a quote is not closed"}
-	case strings.HasPrefix(reason, "expected attribute name"), strings.HasPrefix(reason, "expected element name"):
-		return &flaw{end, reason} // it has put the byte back
-	case strings.Contains(reason, "closed by"), strings.HasPrefix(reason, "unexpected end element"):
-		return &flaw{start, reason}
+	if end == len(text) {
+		return &flaw{end, reason}
 	}
 	return &flaw{end - 1, reason}
 }
@@ -178,17 +171,14 @@ func flawOfYAML(text string) *flaw {
 	if !placed {
 		return &flaw{0, err.Error()}
 	}
-	at, reason := e.Mark, e.Message
-	isOpen := strings.HasSuffix(e.ContextMsg, "a quoted scalar") && strings.HasPrefix(reason, "found unexpected")
-	switch {
-	case isOpen:
-		at, reason = e.ContextMark, "this quote is not closed"
-	case strings.HasSuffix(e.ContextMsg, "a simple key"): // the parser notices the missing colon a line later
-		at = e.ContextMark
-	case at.Line == 0: // the reader counts only bytes
-		return &flaw{at.Index, reason}
+	reason := e.Message
+	if e.ContextMsg != "" { // the parser may notice an open quote or a missing colon many lines later
+		reason += fmt.Sprintf(" %s in line %d", e.ContextMsg, e.ContextMark.Line)
 	}
-	return &flaw{offsetOf(text, at.Line, at.Column), reason}
+	if e.Mark.Line == 0 { // the reader counts only bytes
+		return &flaw{e.Mark.Index, reason}
+	}
+	return &flaw{offsetOf(text, e.Mark.Line, e.Mark.Column), reason}
 }
 
 var yaml12 = regexp.MustCompile(`(?m)^(%YAML[ \t]+1\.)2\b`)

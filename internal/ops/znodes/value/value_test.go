@@ -44,7 +44,7 @@ func TestShow(t *testing.T) {
 		{"XML in GBK", `<?xml version="1.0" encoding="GBK"?><a x:y='1'> <b>` + gbkHello + `&lt;</b><c/></a>`,
 			View{Charset: GBK}, View{XML, GBK, Plain},
 			"comment«<?xml version=\"1.0\" encoding=\"GBK\"?>»\n<tag«a» key«x:y»=string«'1'»>\n  <tag«b»>你好&lt;</tag«b»>\n  <tag«c»/>\n</tag«a»>", ""},
-		{"bad XML", "<a></b>", View{}, View{XML, UTF8, Plain}, "<a></b>", "not valid XML. Line 1"},
+		{"bad XML", "<a></b>", View{}, View{XML, UTF8, Plain}, "<a></b>", "not valid XML. It ends in line 1: element <a> closed by </b>"},
 		{"YAML", "# a\nb:\n  - c: 1\n    d: 'e #' # f\n  - http://g#h\ni: true", View{}, View{YAML, UTF8, Plain},
 			"comment«# a»\nkey«b»:\n  - key«c»: number«1»\n    key«d»: string«'e #'» comment«# f»\n  - http://g#h\nkey«i»: keyword«true»", ""},
 		{"properties", "! a\nb = c\\\n  d=#e\nf=", View{}, View{Properties, UTF8, Plain}, "comment«! a»\nkey«b» = string«c\\\n  d=#e»\nkey«f»=", ""},
