@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"paddock/internal/client/stranded"
 	"paddock/internal/ops/znodes/dial"
-	"paddock/internal/ops/znodes/stranded"
 	"paddock/zk"
 )
 
