@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"strings"
+	"unicode/utf8"
 
 	"paddock/internal/ops/znodes/value"
 	"paddock/internal/ops/znodes/znode"
@@ -103,6 +105,13 @@ type edit struct {
 	Recreate *original  `json:"recreate"`
 }
 
+// dependsOnCharset reports whether the text could be hex as well as text, or has characters beyond ASCII.
+// U+FFFD stands for a byte that stays.
+func (e *edit) dependsOnCharset() bool {
+	beyondASCII := func(r rune) bool { return r >= utf8.RuneSelf && r != utf8.RuneError }
+	return e.View.Format == "" || strings.ContainsFunc(*e.Text, beyondASCII)
+}
+
 // An original is what a save needs to know of a znode that has been deleted during the edit.
 type original struct {
 	Data []byte         `json:"dataBase64"`
@@ -138,7 +147,7 @@ func save(r request, b *edit) error {
 		apply, compare = before.EditIndented, value.CompareIndented
 	}
 	if !b.Null {
-		if before.NeedsCharset && b.View.Format != value.Hex {
+		if before.NeedsCharset && b.dependsOnCharset() {
 			return api.BadRequest("the value may be GBK or Latin-1, so name the charset in the view")
 		}
 		if after, err = apply(*b.Text); err != nil {

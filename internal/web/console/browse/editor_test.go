@@ -150,6 +150,8 @@ func TestSaveGuessesNoCharacterSet(t *testing.T) {
 		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusBadRequest, "name the charset")
 		digits := object{"path": "/n", "cZxid": body["cZxid"], "dataVersion": 0, "text": "8080"} // text, or hex?
 		s.Do("PUT", "/api/v1/znode", digits).Want(http.StatusBadRequest, "name the charset")
+		body["view"] = object{"format": "text"}
+		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusBadRequest, "name the charset")
 		body["view"] = object{"charset": "iso-8859-1"}
 		s.Do("PUT", "/api/v1/znode", body).Want(http.StatusOK)
 		s.want("/n", "J\xfcrgen")
