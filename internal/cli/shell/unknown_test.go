@@ -37,6 +37,7 @@ func TestSlipsGetTheNearestWord(t *testing.T) {
 		{"ls / -server x", 1, "Write -server before the command.\n"},
 		{"set --file=x /a", 1, "Write --file without the equals sign.\n"},
 		{"-sever x ls /", 2, "Did you mean -server?\n"},
+		{"-timeout 5000 --sever=x ls /", 2, "Did you mean -server?\n"},
 		{"--endpoints=x ls /", 2, "Did you mean -server?\n"},
 		{"deleteall /a --help", 0, ""},
 		// These words may be data, so the status must not say that the command has worked.
