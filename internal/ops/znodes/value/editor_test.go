@@ -12,14 +12,20 @@ import (
 
 func TestGuess(t *testing.T) {
 	for data, want := range map[string]string{
-		"owner=M\xfcller\ncity=K\xf6ln\n": "properties gbk",
+		"owner=M\xfcller\ncity=K\xf6ln\n": "hex utf-8",
 		"caf\xe9 \xe0 5\xb0":              "hex utf-8",
-		"id\xba\xc5":                      "text gbk", // id号
-		"a" + gbkHello + "b":              "text gbk",
-		"\x94\xb5\x93\xfe\x8e\xec":        "text gbk", // 數據庫
+		"id\xba\xc5":                      "hex utf-8", // id号
+		"a" + gbkHello + "b":              "hex utf-8",
+		"\x94\xb5\x93\xfe\x8e\xec":        "hex utf-8", // 數據庫
 		"a\xe9\x01":                       "hex utf-8",
 		"\xff\xfe":                        "hex utf-8",
 		"# db\nhosts:\n  - a\nport: 1":    "yaml utf-8",
+		"[1.5]":                           "json utf-8",
+		" [-1E3 ,2]\n":                    "json utf-8",
+		"[10.0.0.1]":                      "text utf-8",
+		"{'a': 1}":                        "text utf-8",
+		"%YAML 1.2\n---\na b: 1\n...":     "yaml utf-8",
+		"<_a/>":                           "xml utf-8",
 		"a=1":                             "text utf-8",
 		"Note: this is\nonly prose":       "text utf-8",
 		"db1:3306\ndb2:3306":              "text utf-8",
@@ -35,6 +41,9 @@ func TestIndented(t *testing.T) {
 		{"order and spelling", `{"z":1.50,"a":[1E3,{}],"s":"\u00e9, \"x\": ["}`,
 			"{\n  \"z\": 1.50,\n  \"a\": [\n    1E3,\n    {}\n  ],\n  \"s\": \"\\u00e9, \\\"x\\\": [\"\n}",
 			"1E3", "1E3,\n 2", `{"z":1.50,"a":[1E3,2,{}],"s":"\u00e9, \"x\": ["}`},
+		{"large numbers, a repeated name and half a pair", `{"a":12345678901234567890.0,"a":1e999,"\ud800":0}`,
+			"{\n  \"a\": 12345678901234567890.0,\n  \"a\": 1e999,\n  \"\\ud800\": 0\n}",
+			": 0", ": 1", `{"a":12345678901234567890.0,"a":1e999,"\ud800":1}`},
 		{"Python's spaces", `{"a": 1}` + "\r\n", "{\n  \"a\": 1\n}", "1", `1,"b":2`, `{"a": 1, "b": 2}` + "\r\n"},
 		{"a byte order mark", bom + "[1]", "[\n  1\n]", "1", "2", bom + "[2]"},
 		{"GBK", `["` + gbkHello + `",1]`, "[\n  \"你好\",\n  1\n]", "1", "2", `["` + gbkHello + `",2]`},
@@ -48,7 +57,11 @@ func TestIndented(t *testing.T) {
 		{"too deep", strings.Repeat("[", 50) + strings.Repeat("]", 50), "", "", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v := Open([]byte(c.data), View{})
+			view := View{}
+			if strings.Contains(c.data, gbkHello) {
+				view.Charset = GBK
+			}
+			v := Open([]byte(c.data), view)
 			if got := v.Indented(); got != c.indented {
 				t.Fatalf("got  %q\nwant %q", got, c.indented)
 			}

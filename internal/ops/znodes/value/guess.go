@@ -3,6 +3,7 @@
 package value
 
 import (
+	"bytes"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -12,26 +13,45 @@ import (
 	"paddock/internal/ops/znodes/subtree"
 )
 
-// guessCharset returns GBK for text that is valid only in that. Much Latin-1 is too, so Open adds a note.
-func guessCharset(data []byte) string {
-	if utf8.Valid(data) {
-		return UTF8
+// isLegacyText reports whether data may be text in a character set such as GBK or Latin-1. Most Latin-1 is valid
+// GBK too, so only a person can tell which.
+func isLegacyText(data []byte) bool {
+	isControl := func(r rune) bool {
+		return r < utf8.RuneSelf && unicode.IsControl(r) && !strings.ContainsRune(whiteSpace, r)
 	}
-	text := decode(data, GBK)
-	if !strings.ContainsRune(text, utf8.RuneError) && subtree.IsText([]byte(text)) {
-		return GBK
-	}
-	return UTF8
+	return !utf8.Valid(data) && !bytes.ContainsFunc(data, isControl)
 }
 
-func (v *Value) guessFormat() string {
+// defaultFormat returns the format in which v is shown unless the view names one.
+func (v *Value) defaultFormat() string {
 	if v.Charset == UTF8 && !subtree.IsText(v.plain) {
 		return Hex
 	}
-	switch text := strings.TrimSpace(strings.TrimPrefix(decode(v.plain, v.Charset), bom)); {
-	case (strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[")) && json.Valid([]byte(text)):
+	text := withoutMark(v.plain, v.Charset)
+	format := formatOf(text)
+	if format == JSON && !json.Valid([]byte(text)) { // it may be HOCON or Python, whose every save would get a warning
+		return Text
+	}
+	return format
+}
+
+var (
+	// A template such as {{name}} or {0} begins with a brace too, but has no key after it.
+	likeObject = regexp.MustCompile(`^\{\s*(?:["'“‘}]|[\pL\w]+"?\s*[:：]|$)`)
+	// An address such as [::1]:80, and the section of an INI file, begin with a bracket too.
+	likeArray = regexp.MustCompile(`^\[\s*(?:[{\["'“]|(?:-?\d[\d.eE+-]*|true|false|null)\s*[,，]|` +
+		`(?:-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)?\s*\]$)`)
+	likeXML      = regexp.MustCompile(`^<[\pL_?!]`)
+	propertyLine = regexp.MustCompile(`^[\pL\d_.\[\]/-]+[ \t]*=`)
+	yamlLine     = regexp.MustCompile(`^(?:---|\.\.\.|%YAML|-|[^=]+:)(?:\s|$)`)
+)
+
+// formatOf returns the format that a text is meant to have, even with a mistake in it.
+func formatOf(text string) string {
+	switch text = strings.TrimSpace(text); {
+	case likeObject.MatchString(text), likeArray.MatchString(text):
 		return JSON
-	case strings.HasPrefix(text, "<") && strings.HasSuffix(text, ">"):
+	case likeXML.MatchString(text):
 		return XML
 	case consistsOf(text, propertyLine):
 		return Properties
@@ -40,11 +60,6 @@ func (v *Value) guessFormat() string {
 	}
 	return Text
 }
-
-var (
-	propertyLine = regexp.MustCompile(`^[\pL\d_.\[\]/-]+[ \t]*=`)
-	yamlLine     = regexp.MustCompile(`^(?:---|-|[\pL\d_./"'-]+:)(?:\s|$)`)
-)
 
 // consistsOf reports whether text has several lines, and each is an entry, a comment or indented.
 func consistsOf(text string, entry *regexp.Regexp) bool {
@@ -59,18 +74,4 @@ func consistsOf(text string, entry *regexp.Regexp) bool {
 		}
 	}
 	return entries > 0 && strings.Contains(text, "\n")
-}
-
-// MayMisencode reports whether text adds a character to v that Latin-1 would store as other bytes than GBK.
-func (v *Value) MayMisencode(text string) bool {
-	if v.Charset != GBK || v.Format == Hex {
-		return false
-	}
-	old := v.Text()
-	for r := rune(utf8.RuneSelf); r <= unicode.MaxLatin1; r++ {
-		if strings.ContainsRune(text, r) && !strings.ContainsRune(old, r) {
-			return true
-		}
-	}
-	return false
 }
