@@ -241,8 +241,7 @@ func (r *modelRun) withPresentAncestors(state modelTree) modelTree {
 }
 
 // possibleLists returns the lists under which the result for a znode must be right. If the tool cannot learn the list,
-// those are all choices among the ancestors of the znode and its source that refuse anonymous readers. Listing a
-// public znode shares it on purpose.
+// those are all choices among the znode, its source and their ancestors.
 func (r *modelRun) possibleLists(p string) []modelList {
 	if !r.unknownList {
 		return []modelList{r.list}
@@ -250,7 +249,7 @@ func (r *modelRun) possibleLists(p string) []modelList {
 	lists := []modelList{nil}
 	addAncestors := func(t modelTree, p string) {
 		for at := p; at != "/"; at = path.Dir(at) {
-			if !t.has(at) || t[at].acl.isPublic() || lists[len(lists)-1].has(at) {
+			if !t.has(at) || r.isNewBesideSource(at) || lists[len(lists)-1].has(at) {
 				continue
 			}
 			for _, l := range lists {
@@ -263,6 +262,16 @@ func (r *modelRun) possibleLists(p string) []modelList {
 		addAncestors(r.sourceTree(), from)
 	}
 	return slices.DeleteFunc(lists, func(l modelList) bool { return r.disproves(l, p) })
+}
+
+// isNewBesideSource reports whether cp or mv creates p in a new branch of an ancestor of the source. Only then may a
+// tool assume that a znode is not listed, or it could not even rename one below a closed ancestor.
+func (r *modelRun) isNewBesideSource(p string) bool {
+	existing := p
+	for !r.start().has(existing) {
+		existing = path.Dir(existing)
+	}
+	return (r.tool == cpTool || r.tool == mvTool) && existing != p && isWithin(existing, r.from)
 }
 
 // disproves reports whether the session has read the source of a znode, although the list would have prevented that.

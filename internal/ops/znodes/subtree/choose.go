@@ -26,8 +26,8 @@ type facts struct {
 	topLevel        bool     // the parent is the server's root
 	sourceRoot      []zk.ACL // for a missing parent of the target, what closes the source's root; otherwise nil
 
-	listUnknown   bool // sourceProtector may not be listed, or a closed znode above the target may be
-	sameProtector bool // the target is below the very znode that has sourceProtector
+	// Where the list is unknown, the protectors above are open. These permissions are what the true ones may withhold.
+	sourceMayWithhold, targetMayWithhold int32
 }
 
 // A choice is an ACL, and why it is not simply the source's.
@@ -43,24 +43,28 @@ const (
 	keptClosed               // the source has the open default, which says nothing against an ACL that someone chose
 	inherited                // the source has none
 	closedCopy               // the source's protector withholds what the target's would not
-	undecided                // as closedCopy, but only under some values of acl.subtrees; the copy must not write
+	undecided                // it depends on an unknown acl.subtrees; the copy must not write
 )
 
 // choose returns the ACL that the znode must have.
 func (f facts) choose() choice {
 	own := f.withoutProtectors()
-	gained := withheld(f.sourceProtector) &^ withheld(own.acl) &^ withheld(f.targetProtector)
+	given := ^withheld(own.acl) &^ withheld(f.targetProtector) // to everyone
+	gained := given & withheld(f.sourceProtector)
 	switch {
 	case own.reason == keptClosed && sameACL(own.acl, f.sourceProtector): // the work of an earlier copy
 		return choice{own.acl, closedCopy}
-	case gained == 0, f.unchanged && acl.IsPublic(f.existing):
+	case f.unchanged && acl.IsPublic(f.existing):
 		return own
-	case !f.listUnknown:
-		return choice{f.sourceProtector, closedCopy}
-	case f.sameProtector: // listed or not, it applies to both alike
+	case given&f.sourceMayWithhold != 0,
+		given&f.targetMayWithhold != 0 && own.reason == inherited: // the new znode may be listed itself
+		return choice{own.acl, undecided}
+	case gained == 0:
 		return own
+	case gained&^f.targetMayWithhold == 0:
+		return choice{own.acl, undecided}
 	}
-	return choice{own.acl, undecided}
+	return choice{f.sourceProtector, closedCopy}
 }
 
 func (f facts) withoutProtectors() choice {

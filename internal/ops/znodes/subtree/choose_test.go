@@ -46,9 +46,14 @@ func TestChoose(t *testing.T) {
 		"public and in place":       {facts{source: open, sourceProtector: ann, existing: open, unchanged: true}, choice{open, asSource}},
 		"closed by an earlier copy": {facts{source: open, sourceProtector: ann, existing: ann, overwrites: true}, choice{ann, closedCopy}},
 
-		"an unknown list":          {facts{source: open, sourceProtector: ann, listUnknown: true}, choice{open, undecided}},
-		"below the same ancestor":  {facts{source: open, sourceProtector: ann, listUnknown: true, sameProtector: true}, choice{open, asSource}},
-		"the list does not matter": {facts{source: bob, sourceProtector: ann, listUnknown: true}, choice{bob, asSource}},
+		"an unknown list":          {facts{source: open, sourceMayWithhold: withheld(ann)}, choice{open, undecided}},
+		"it may be read-only":      {facts{source: open, sourceMayWithhold: withheld(shared)}, choice{open, undecided}},
+		"the list does not matter": {facts{source: bob, sourceMayWithhold: withheld(ann)}, choice{bob, asSource}},
+		"to a certain protector":   {facts{source: open, sourceMayWithhold: withheld(ann), targetProtector: cat}, choice{open, asSource}},
+		"to a possible protector":  {facts{source: open, sourceProtector: ann, targetMayWithhold: withheld(cat)}, choice{open, undecided}},
+		"to a possible weaker one": {facts{source: open, sourceProtector: ann, targetMayWithhold: withheld(shared)}, choice{ann, closedCopy}},
+		"it may be listed itself":  {facts{parent: open, targetMayWithhold: withheld(ann)}, choice{open, undecided}},
+		"but its parent is closed": {facts{parent: ann, targetMayWithhold: withheld(ann)}, choice{ann, inherited}},
 	} {
 		f := tt.facts
 		for _, list := range []*[]zk.ACL{&f.sourceProtector, &f.targetProtector, &f.parentProtector} {
