@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"paddock/internal/ops/progress"
 	"paddock/internal/sys/spool"
@@ -93,38 +92,33 @@ func PathsToDelete(ctx context.Context, site *Site, root string, line progress.R
 }
 
 // DeleteAll deletes a subtree in transactions of at most batch znodes, and returns their number.
-// Unlike a [Plan] it takes any version, and goes on after a refused transaction, whose error it
-// passes to failed. It deletes nothing if it cannot list everything, or if an ACL would stop it.
+// Unlike a [NewDeletion] it takes any znode at the listed paths, and goes on after a refused transaction, whose error
+// it passes to failed. It deletes nothing if it cannot list everything, or if an ACL would stop it.
 func DeleteAll(ctx context.Context, site *Site, root string, batch int, line progress.Reporter,
 	failed func(error)) (int, error) {
-	c := site.Client
 	paths, err := PathsToDelete(ctx, site, root, line, failed)
 	if err != nil {
 		return 0, err
 	}
 	defer paths.Close()
-	line.Start("deleting", int64(paths.Len()), "znodes")
-	defer line.Clear()
-	deleted := 0
-	b := batcher[zk.Op]{maxItems: batch, maxBytes: site.maxRequest(), send: func(ops []zk.Op) error {
-		if _, err := c.Multi(ctx, ops...); err == nil {
-			deleted += len(ops)
-		} else {
-			line.Clear()
-			failed(err)
-			if e, ok := errors.AsType[*zk.Error](err); !ok || !strings.Contains(e.Op, "[") {
-				return ErrUndeleted // the error is not about one znode, so the next batch would fail too
-			}
-		}
-		line.Add(int64(len(ops)))
-		return nil
-	}}
-	err = paths.Backward(func(p *string) error { // children before parents
-		return b.add(zk.DeleteOp(*p, zk.AnyVersion), opBytes+len(c.Chroot())+len(*p))
-	})
-	if err == nil {
-		err = b.flush()
+	p := &Plan{Site: site, MaxRequest: site.maxRequest(), MaxZnodes: batch}
+	p.stream = func(visit func(*Write) error) error {
+		return paths.Backward(func(path *string) error { // children before parents
+			return visit(&Write{Path: *path, Seen: Versions{Data: zk.AnyVersion}, Delete: true, mayReturn: true})
+		})
 	}
+	p.failed = func(err error) error {
+		line.Clear()
+		failed(err)
+		if Overtaken(err) || errors.Is(err, zk.ErrNoAuth) {
+			return nil
+		}
+		return ErrUndeleted // the error is not about one znode, so the next batch would fail too
+	}
+	if err := p.count(); err != nil {
+		return 0, err
+	}
+	deleted, err := p.Apply(ctx, line)
 	if err == nil && deleted < paths.Len() {
 		err = ErrUndeleted
 	}
