@@ -128,7 +128,7 @@ func (p *Plan) unfinished(want, have []zk.ACL) bool {
 		return w == h
 	}
 	foreign := func(a zk.ACL) bool {
-		return a != p.addressEntry() && (a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a))
+		return a != p.Rights.AddressEntry() && (a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a))
 	}
 	begins := func(base []zk.ACL) bool {
 		return len(have) > len(base) && slices.EqualFunc(base, have[:len(base)], sameButRead) &&

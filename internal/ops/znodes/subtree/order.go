@@ -23,8 +23,8 @@ func (s *Site) MustCloseFirst(ctx context.Context, path string, old, final []zk.
 	return newData || s.List(ctx).MayHave(s.full(path))
 }
 
-// CommonReaders returns list, with the read permission only for those who also have it in other.
-func CommonReaders(list, other []zk.ACL) []zk.ACL {
+// commonReaders returns list, with the read permission only for those who also have it in other.
+func commonReaders(list, other []zk.ACL) []zk.ACL {
 	list = slices.Clone(list)
 	for i, e := range list {
 		if granted(other, e)&zk.PermRead == 0 {
@@ -42,21 +42,27 @@ func (w *Write) CloseFirst(interim []zk.ACL) {
 	}
 }
 
-// interimACL returns what a copy passes to CloseFirst. It allows the writes that old does, so that the copy can go on,
-// and the session's own logins keep reading. Without a login, the admin permission is enough: see sender.check.
-func (p *Copy) interimACL(ctx context.Context, path string, old, final []zk.ACL) []zk.ACL {
-	isForeign := func(e zk.ACL) bool { return !p.site.isLogin(ctx, e) }
-	logins := slices.DeleteFunc(slices.Clone(old), isForeign)
+// InterimACL returns what to pass to CloseFirst: final without the readers that it adds. Unless that is final itself and
+// allows the plan, entries for the session follow, by which a later plan can also recognize it.
+func (p *Plan) InterimACL(ctx context.Context, old, final []zk.ACL) []zk.ACL {
+	rights := p.identity(ctx)
+	list := commonReaders(final, old)
+	switch admitted := p.admits(final, zk.PermAll); {
+	case admitted && slices.Equal(list, final):
+		return list
+	case rights.LoggedIn():
+		return append(list, zk.ACL{Perms: zk.PermAll, Scheme: acl.Auth})
+	case admitted: // its address may read both before and afterwards
+		return append(list, rights.AddressEntry())
+	}
+	// No entry can name the session alone, so all old writers stay. The admin permission is enough: see sender.check.
 	unmasked := slices.DeleteFunc(slices.Clone(old), masked) // without its hash, an entry admits nobody
-	list := CommonReaders(unmasked, slices.Concat(final, logins))
-	if acl.IsPublic(old) { // the final readers could read all along
-		list = append(list, final...)
-	}
-	mayLockOut := p.site.List(ctx).MayHave(p.site.full(path)) && !p.permits.allows(ctx, list, zk.PermRead)
-	if mayLockOut && p.site.identity(ctx).LoggedIn() { // a repeated copy must read below the znode
-		list = append(list, zk.ACL{Perms: zk.PermRead, Scheme: acl.Auth})
-	}
-	return list
+	return append(list, commonReaders(unmasked, final)...)
+}
+
+// AddressEntry is what InterimACL adds for a session that the final ACL admits without a login.
+func (r *Rights) AddressEntry() zk.ACL {
+	return zk.ACL{Perms: zk.PermRead, Scheme: acl.IP, ID: r.Address()}
 }
 
 // earlyACLSets returns how many of the setACLs of w come before all data.
