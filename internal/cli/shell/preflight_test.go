@@ -117,3 +117,24 @@ func TestAnAnonymousImportClosesAListedZnode(t *testing.T) {
 		})
 	}
 }
+
+// The last znode is in a later transaction, and its entry in a later trial, than the first.
+func TestAnInvalidACLIsFoundBeforeTheFirstWrite(t *testing.T) {
+	entry := func(scheme, id string) string { return fmt.Sprintf(`{"scheme":%q,"id":%q,"perms":"r"}`, scheme, id) }
+	const open = `{"scheme":"world","id":"anyone","perms":"cdrwa"}`
+	pairs := []string{"/a", open}
+	for i := range 1100 {
+		pairs = append(pairs, fmt.Sprintf("/a/%04d", i), open+","+entry("ip", fmt.Sprintf("2001:db8::%x", i)))
+	}
+	for _, invalid := range [][2]string{{"sasl", "bob"}, {"digest", "bob"}, {"ip", "1.2.3"}, {"world", "bob"}, {"auth", ""}} {
+		servertest.Bubble(t, func(t *testing.T) {
+			addr := zktest.Start(t).Addr()
+			file := exportOf("/a", append(pairs, "/a/last", open+","+entry(invalid[0], invalid[1]))...)
+			for _, command := range []string{"import -n -", "import -"} {
+				try(t, addr, file, command, exitFailed, "the entry "+invalid[0]+":", "for /a/last", "Nothing was written")
+			}
+			try(t, addr, "", "ls /a", exitFailed, "does not exist")
+			try(t, addr, exportOf("/a", pairs...), "import -", exitOK, "1101 created")
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -164,8 +165,12 @@ func TestFailureLeavesFinalACL(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		c, d := zktest.Start(t).Connect(), family(maxZnodes, 0)
 		must(t, c.AddAuth(t.Context(), "digest", []byte("joe:secret")))
-		d[0].ACL, d[maxZnodes].ACL = zk.ReadACL, []zk.ACL{{Scheme: "unknown"}}
-		if done, err := plan(t, c, d).Apply(t.Context(), progress.None); done != maxZnodes || !errors.Is(err, zk.ErrInvalidACL) {
+		d[0].ACL = zk.ReadACL
+		done, err := plan(t, c, d).Apply(t.Context(), afterFirstWrite{progress.None, sync.OnceFunc(func() {
+			_, err := c.Multi(t.Context(), zk.CreateOp(d[maxZnodes].Path, nil, zk.OpenACL, 0))
+			must(t, err)
+		})})
+		if done != maxZnodes || !errors.Is(err, zk.ErrNodeExists) {
 			t.Errorf("%d changes, %v", done, err)
 		}
 		if acl, _, err := c.GetACL(t.Context(), "/a"); !slices.Equal(acl, zk.ReadACL) {

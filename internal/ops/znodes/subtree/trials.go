@@ -25,12 +25,18 @@ func (e *ForbiddenError) Error() string {
 }
 func (e *ForbiddenError) Unwrap() error { return e.trial }
 
-// confirm returns a *ForbiddenError if the server denies one of the doubtful permissions.
+// impossibleVersion makes a setACL fail after the server's other checks.
+const impossibleVersion = -2
+
+// confirm returns a *ForbiddenError if the server finds an ACL invalid, or denies one of the doubtful permissions.
 func (p *permits) confirm(ctx context.Context) error {
+	if p.verdict == nil {
+		p.verdict = p.unusual.try(ctx, p.site.Client)
+	}
 	if p.verdict == nil {
 		p.verdict = tryAll(ctx, p.site.Client, p.doubts)
 	}
-	p.doubts = nil
+	p.doubts, p.unusual = nil, unusual{}
 	return p.verdict
 }
 
@@ -72,8 +78,7 @@ func sendTrial(ctx context.Context, c *zk.Client, perm int32, path string) error
 	var op zk.Op
 	switch perm {
 	case zk.PermAdmin: // a multi cannot have a setACL, but a server checks the permission before the version
-		const impossible = -2
-		_, err := c.SetACL(ctx, path, []zk.ACL{{Scheme: acl.World, ID: "anyone"}}, impossible)
+		_, err := c.SetACL(ctx, path, []zk.ACL{{Scheme: acl.World, ID: "anyone"}}, impossibleVersion)
 		return err
 	case zk.PermCreate:
 		op = zk.CreateOp(path, nil, zk.OpenACL, 0)
