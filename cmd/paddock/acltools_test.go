@@ -265,6 +265,10 @@ func (s *stage) play(seen map[string]int) {
 	}
 	s.require(first, first.status == dry.status,
 		fmt.Sprintf("all or nothing: the dry run had the status %d: %s", dry.status, dry.output))
+	if isShell := !s.console && !s.readsHistory(); isShell && !first.refused() {
+		s.require(dry, strings.Contains(dry.output, "needs --yes") == first.consent,
+			"all or nothing: the dry run does not tell whether consent is needed")
+	}
 	isSuper := slices.Contains(s.logins, superuser)
 	s.require(first, !(isSuper && s.isValid() && first.refused()), "all or nothing: the superuser is refused")
 	for _, outcome := range first.outcomes() {
@@ -346,9 +350,7 @@ func (s *stage) runShell(how attempt) (status int, output string) {
 	args = append(append(args, string(s.tool)), s.flags...)
 	if how == dryRun {
 		args = append(args, "-n")
-	}
-	// The dry run stands for the run with consent. A move needs none, because it replaces nothing.
-	if how != withoutConsent && s.tool != mvTool {
+	} else if how == withConsent && s.tool != mvTool { // a move replaces nothing
 		args = append(args, "--yes")
 	}
 	source := s.inChroot(s.from)

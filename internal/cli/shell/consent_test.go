@@ -51,7 +51,7 @@ func TestCopiesNeedConsent(t *testing.T) {
 				command := asShop + tt.command
 				if tt.concern != "" {
 					before := try(t, addr, "", asShop+"export /", exitOK)
-					try(t, addr, tt.file, command+" -n", exitFailed, tt.concern, "needs --yes")
+					try(t, addr, tt.file, command+" -n", exitOK, tt.concern, "needs --yes")
 					try(t, addr, tt.file, command, exitFailed, tt.concern, "add --yes")
 					try(t, addr, "", asShop+"export /", exitOK, before)
 					command += " --yes"

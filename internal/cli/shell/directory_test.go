@@ -425,12 +425,12 @@ func TestDirectoryOfAServerIsRefused(t *testing.T) {
 	succeed(t, addr, "export", "/a", "-f", "--dir", directoryWith(t, files{"log.1": "old"}))
 }
 
-func TestDirectoryDryRunFailsLikeTheImport(t *testing.T) {
+func TestDirectoryDryRunWarnsThatTheImportNeedsConsent(t *testing.T) {
 	addr := serverWith(t, "create -p /a/app.yaml")
 	dir := directoryWith(t, files{"app.yml": ""})
-	wantRun(t, addr, exitFailed, withPaths("import -n -f --prune @ /a", dir), "unless they were renamed",
+	wantRun(t, addr, exitOK, withPaths("import -n -f --prune @ /a", dir), "unless they were renamed",
 		"delete /a/app.yaml\n", "needs --yes")
-	wantRun(t, addr, exitOK, withPaths("import -n -f --prune --yes @ /a", dir))
+	wantRun(t, addr, exitFailed, withPaths("import -f --prune @ /a", dir), "add --yes")
 }
 
 func TestDirectoryThatPruningCannotClean(t *testing.T) {
