@@ -37,9 +37,6 @@ func TestAFlagIsTheSameEverywhere(t *testing.T) {
 		if f.Name == "address" && (cmd.Name() == "history" || cmd.Name() == "undo") { // a client's, not one to listen on
 			return
 		}
-		if cmd.Name() == "export" && f.Name == "force" { // it has the letter of the shell's export
-			return
-		}
 		same := func(what, value string) {
 			here := use{cmd.CommandPath(), value}
 			if there, ok := first[f.Name+what]; !ok {

@@ -126,7 +126,7 @@ func (w *dirWriter) plan(ctx context.Context) (err error) {
 	}
 	switch {
 	case others.Count > 0 && !w.opt.Force:
-		return fmt.Errorf("the directory has other files: %s; use -f to overwrite files, "+
+		return fmt.Errorf("the directory has other files: %s; use --force to overwrite files, "+
 			"and add --prune to delete those that the subtree lacks", others)
 	case w.opt.Prune:
 		slices.Reverse(deletions)
