@@ -198,8 +198,8 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	}
 	before := with(files{"f": "old", "d": "old", "leaf/f": "old", "gone/f": "old", "zknode.data": "old"})
 	dir := directoryWith(t, before)
-	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 5 more; use -f")
-	wantRun(t, addr, exitFailed, withPaths("export /a --prune --dir @", dir), "use -f")
+	wantRun(t, addr, exitFailed, withPaths("export /a --dir @", dir), "other files: d and 5 more; use --force")
+	wantRun(t, addr, exitFailed, withPaths("export /a --prune --dir @", dir), "use --force")
 	wantRun(t, addr, exitOK, withPaths("export /a -n -f --prune --dir @", dir), "delete gone/f\n", "set f\n")
 	wantFiles(t, dir, before)
 	wantRun(t, addr, exitOK, withPaths("export /a -f --dir @", dir), "stay without --prune: gone and 2 more")
@@ -272,6 +272,48 @@ func TestDirectoryBehindALink(t *testing.T) {
 	succeed(t, addr, "export", "/a", "-f", "--prune", "--dir", link(dir, "other", up))
 	wantFiles(t, dir, want)
 	wantFiles(t, outside, files{"g": "private"})
+}
+
+func TestDirectoryLinkToAnExcludedFile(t *testing.T) {
+	content := files{"secrets/pw": "s", "app/key": "s", "app/port": "1", "queue/zknode.data": "q", ".vault/pw": "s",
+		"..1/password": "1", "..1/secrets/pw": "s", "db/": ""}
+	for name, tt := range map[string]struct {
+		pattern string
+		links   map[string]string
+		refused string
+	}{
+		"a file":            {"secrets", map[string]string{"db/pw": "../secrets/pw"}, "db/pw: a link leads to secrets,"},
+		"a folder":          {"secrets", map[string]string{"l": "secrets"}, "l: a link leads to secrets,"},
+		"a folder's value":  {"secrets", map[string]string{"db/zknode.data": "../secrets/pw"}, "db/zknode.data: a link"},
+		"its parent":        {"app/key", map[string]string{"l": "app"}, "l/key: a link leads to app/key,"},
+		"a chain":           {"secrets", map[string]string{"l": ".l/pw", ".l": "secrets"}, "leads to secrets,"},
+		"an excluded link":  {"private", map[string]string{"l": "private/pw", "private": ".vault"}, "leads to private,"},
+		"a named dot name":  {".vault", map[string]string{"l": ".vault/pw"}, "l: a link leads to .vault,"},
+		"in a ConfigMap":    {"secrets", map[string]string{"l": "..data/secrets/pw", "..data": "..1"}, "l: a link"},
+		"a mere dot name":   {"secrets", map[string]string{"l": ".vault/pw"}, ""},
+		"a ConfigMap's key": {"*/password", map[string]string{"password": "..data/password", "..data": "..1"}, ""},
+		"both are excluded": {"*/key", map[string]string{"l": "app"}, ""},
+		"a parent's value":  {"queue/*", map[string]string{"l": "queue/zknode.data"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			addr, dir := serverAddr(t), directoryWith(t, content)
+			for link, target := range tt.links {
+				if err := os.Symlink(filepath.FromSlash(target), filepath.Join(dir, link)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if tt.refused == "" {
+				succeed(t, addr, "import", "--exclude", tt.pattern, dir, "/a")
+				return
+			}
+			wantRun(t, addr, exitFailed, withPaths("import --exclude "+tt.pattern+" @ /a", dir), tt.refused)
+			if err := os.WriteFile(filepath.Join(dir, ".paddock-exclude"), []byte(tt.pattern), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			wantRun(t, addr, exitFailed, withPaths("import @ /a", dir), tt.refused)
+			wantRun(t, addr, exitFailed, []string{"ls", "/a"}, "does not exist")
+		})
+	}
 }
 
 func TestDirectoryIsRefusedBeforeTheFirstWrite(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,7 +47,7 @@ func ReadDir(ctx context.Context, name string, x Exclusions, maxValue int64) (*D
 	return newDump("/", func(d *Dump) error {
 		d.dir, d.exclude, d.emptyFolders = true, own.with(x), map[string]bool{}
 		r := dirReader{d: d, top: top, maxValue: maxValue}
-		return r.addFolder(ctx, "/", nil)
+		return r.addFolder(ctx, "/", "/", nil)
 	})
 }
 
@@ -140,8 +141,9 @@ type dirReader struct {
 	maxValue int64
 }
 
-// addFolder adds the znode at and its subtree. above has the folders of its ancestors.
-func (r *dirReader) addFolder(ctx context.Context, at string, above []fs.FileInfo) error {
+// addFolder adds the znode at and its subtree. actual is its path without links, and above has the folders of its
+// ancestors.
+func (r *dirReader) addFolder(ctx context.Context, at, actual string, above []fs.FileInfo) error {
 	folder, err := r.top.OpenRoot(relative("/", at))
 	if err != nil {
 		return err
@@ -161,7 +163,11 @@ func (r *dirReader) addFolder(ctx context.Context, at string, above []fs.FileInf
 	z := Znode{Path: at, KeepsData: !slices.Contains(names, dataFile)}
 	if !z.KeepsData {
 		name := Join(at, dataFile)[1:]
-		if z.Data, err = readValue(r.top, name, r.maxValue); err != nil {
+		_, err = r.follow(actual, dataFile)
+		if err == nil {
+			z.Data, err = readValue(r.top, name, r.maxValue)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -175,27 +181,32 @@ func (r *dirReader) addFolder(ctx context.Context, at string, above []fs.FileInf
 		r.d.emptyFolders[at] = true
 	}
 	for _, name := range names {
-		if err := r.addChild(ctx, folder, name, Join(at, name), append(above, info)); err != nil {
+		if err := r.addChild(ctx, folder, Join(at, name), Join(actual, name), append(above, info)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addChild adds the entry name of folder as the znode at.
-func (r *dirReader) addChild(ctx context.Context, folder *os.Root, name, at string, above []fs.FileInfo) error {
+// addChild adds an entry of folder as the znode at. In the path actual, only the last name may be a link.
+func (r *dirReader) addChild(ctx context.Context, folder *os.Root, at, actual string, above []fs.FileInfo) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	name := path.Base(at)
 	info, err := folder.Lstat(name)
-	if err == nil && info.Mode()&(fs.ModeSymlink|fs.ModeIrregular) != 0 { // on Windows, a junction is irregular
+	isLinked := err == nil && isLink(info)
+	if isLinked {
 		folder, name = r.top, at[1:] // a link may leave its folder
 		if info, err = folder.Stat(name); err != nil {
 			err = fmt.Errorf("a link must be relative, and lead to a file inside the directory: %w", err)
 		}
 	}
+	if err == nil && (isLinked || actual != at) {
+		actual, err = r.follow(parentOf(actual), path.Base(at))
+	}
 	if err == nil && info.IsDir() {
-		return r.addFolder(ctx, at, above)
+		return r.addFolder(ctx, at, actual, above)
 	}
 	z := Znode{Path: at}
 	if err == nil {
@@ -205,6 +216,57 @@ func (r *dirReader) addChild(ctx context.Context, folder *os.Root, name, at stri
 		return fmt.Errorf("%s: %w", at[1:], err)
 	}
 	return r.d.add(z)
+}
+
+// isLink also holds for a junction on Windows, which is irregular.
+func isLink(info fs.FileInfo) bool { return info.Mode()&(fs.ModeSymlink|fs.ModeIrregular) != 0 }
+
+// maxLinks ends a loop of links.
+const maxLinks = 255
+
+// follow returns the path without links of the entry name, in a folder whose path has none. It fails if a pattern
+// excludes anything on the way. Without patterns that path does not matter, so links stay in it.
+func (r *dirReader) follow(folder, name string) (actual string, _ error) {
+	if len(r.d.exclude.patterns) == 0 {
+		return Join(folder, name), nil
+	}
+	actual, names := folder, []string{name}
+	for links := 0; len(names) > 0; {
+		actual, names = path.Join(actual, names[0]), names[1:]
+		if r.d.exclude.matches("/", znodeOf(actual)) {
+			return "", fmt.Errorf("a link leads to %s, which is excluded: exclude this path too, or remove the link",
+				actual[1:])
+		}
+		info, err := r.top.Lstat(relative("/", actual))
+		if err != nil {
+			return "", err
+		}
+		if !isLink(info) {
+			continue
+		}
+		target, err := r.top.Readlink(actual[1:])
+		if err != nil {
+			return "", err
+		}
+		if links++; links > maxLinks {
+			return "", errors.New("there are too many links")
+		}
+		actual, names = parentOf(actual), append(strings.Split(filepath.ToSlash(target), "/"), names...)
+	}
+	return actual, nil
+}
+
+// znodeOf returns the znode that a path without links stands for. A mounted ConfigMap has its files in a top-level
+// folder whose name begins with two dots.
+func znodeOf(actual string) string {
+	if strings.HasPrefix(actual, "/..") {
+		_, inside, _ := strings.Cut(actual[1:], "/")
+		actual = "/" + inside
+	}
+	if path.Base(actual) == dataFile {
+		return parentOf(actual)
+	}
+	return actual
 }
 
 // listFolder returns the names in order. Unlike ReadDir, it does not keep the metadata of each.
