@@ -267,22 +267,29 @@ func (r *modelRun) possibleLists(p string) []modelList {
 // isNewBesideSource reports whether cp or mv creates p in a new branch of an ancestor of the source. Only then may a
 // tool assume that a znode is not listed, or it could not even rename one below a closed ancestor.
 func (r *modelRun) isNewBesideSource(p string) bool {
-	existing := p
-	for !r.start().has(existing) {
-		existing = path.Dir(existing)
-	}
+	existing := r.nearestExisting(p)
 	return (r.tool == cpTool || r.tool == mvTool) && existing != p && isWithin(existing, r.from)
 }
 
-// disproves reports whether the session has read the source of a znode, although the list would have prevented that.
+// disproves reports whether the session has written a znode or read its source, although the list would have prevented
+// that.
 func (r *modelRun) disproves(list modelList, p string) bool {
-	from, ok := r.sources[p]
-	if !ok || r.tool != cpTool && r.tool != mvTool {
-		return false
+	refuses := func(at string, perms int32) bool {
+		guard := r.start()[list.guard(at)].acl
+		admits := func(who principal) bool { return who == superuser || guard[who]&perms != 0 }
+		return !admits(anyone) && !slices.ContainsFunc(r.logins, admits)
 	}
-	guard := r.start()[list.guard(from)].acl
-	admits := func(who principal) bool { return who == superuser || guard[who]&readOnly != 0 }
-	return !admits(anyone) && !slices.ContainsFunc(r.logins, admits)
+	from, ok := r.sources[p]
+	hasRead := ok && (r.tool == cpTool || r.tool == mvTool)
+	return hasRead && refuses(from, readOnly) || refuses(r.nearestExisting(p), everyPerm)
+}
+
+// nearestExisting returns p or its nearest ancestor that existed at the start.
+func (r *modelRun) nearestExisting(p string) string {
+	for !r.start().has(p) {
+		p = path.Dir(p)
+	}
+	return p
 }
 
 // checkInvention finds ACLs that the tool has made up, or has changed without being asked.
