@@ -126,12 +126,12 @@ func TestAnInvalidACLIsFoundBeforeTheFirstWrite(t *testing.T) {
 	for i := range 1100 {
 		pairs = append(pairs, fmt.Sprintf("/a/%04d", i), open+","+entry("ip", fmt.Sprintf("2001:db8::%x", i)))
 	}
-	for _, invalid := range [][2]string{{"sasl", "bob"}, {"digest", "bob"}, {"ip", "1.2.3"}, {"world", "bob"}, {"auth", ""}} {
+	for scheme, id := range map[string]string{"sasl": "b", "digest": "b", "ip": "1.2.3", "world": "b", "auth": ""} {
 		servertest.Bubble(t, func(t *testing.T) {
 			addr := zktest.Start(t).Addr()
-			file := exportOf("/a", append(pairs, "/a/last", open+","+entry(invalid[0], invalid[1]))...)
+			file := exportOf("/a", append(pairs, "/a/last", open+","+entry(scheme, id))...)
 			for _, command := range []string{"import -n -", "import -"} {
-				try(t, addr, file, command, exitFailed, "the entry "+invalid[0]+":", "for /a/last", "Nothing was written")
+				try(t, addr, file, command, exitFailed, "entry "+scheme+":", "for /a/last", "Nothing was written")
 			}
 			try(t, addr, "", "ls /a", exitFailed, "does not exist")
 			try(t, addr, exportOf("/a", pairs...), "import -", exitOK, "1101 created")

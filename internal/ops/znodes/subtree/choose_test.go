@@ -13,6 +13,7 @@ func TestChoose(t *testing.T) {
 	user := func(name string) []zk.ACL { return []zk.ACL{{Perms: zk.PermAll, Scheme: "sasl", ID: name}} }
 	open, ann, bob, cat := zk.OpenACL, user("ann"), user("bob"), user("cat")
 	shared := slices.Concat(ann, zk.ReadACL)
+	all, writes := withheld(ann), withheld(shared)
 	anyAddress := []zk.ACL{{Perms: zk.PermAll, Scheme: "ip", ID: "0.0.0.0/0"}}
 	for name, tt := range map[string]struct {
 		facts facts // a missing protector is open
@@ -46,14 +47,17 @@ func TestChoose(t *testing.T) {
 		"public and in place":       {facts{source: open, sourceProtector: ann, existing: open, unchanged: true}, choice{open, asSource}},
 		"closed by an earlier copy": {facts{source: open, sourceProtector: ann, existing: ann, overwrites: true}, choice{ann, closedCopy}},
 
-		"an unknown list":          {facts{source: open, sourceMayWithhold: withheld(ann)}, choice{open, undecided}},
-		"it may be read-only":      {facts{source: open, sourceMayWithhold: withheld(shared)}, choice{open, undecided}},
-		"the list does not matter": {facts{source: bob, sourceMayWithhold: withheld(ann)}, choice{bob, asSource}},
-		"to a certain protector":   {facts{source: open, sourceMayWithhold: withheld(ann), targetProtector: cat}, choice{open, asSource}},
-		"to a possible protector":  {facts{source: open, sourceProtector: ann, targetMayWithhold: withheld(cat)}, choice{open, undecided}},
-		"to a possible weaker one": {facts{source: open, sourceProtector: ann, targetMayWithhold: withheld(shared)}, choice{ann, closedCopy}},
-		"it may be listed itself":  {facts{parent: open, targetMayWithhold: withheld(ann)}, choice{open, undecided}},
-		"but its parent is closed": {facts{parent: ann, targetMayWithhold: withheld(ann)}, choice{ann, inherited}},
+		"an unknown list":          {facts{source: open, sourceMayWithhold: all}, choice{open, undecided}},
+		"it may be read-only":      {facts{source: open, sourceMayWithhold: writes}, choice{open, undecided}},
+		"the list does not matter": {facts{source: bob, sourceMayWithhold: all}, choice{bob, asSource}},
+		"it may be listed itself":  {facts{parent: open, targetMayWithhold: all}, choice{open, undecided}},
+		"but its parent is closed": {facts{parent: ann, targetMayWithhold: all}, choice{ann, inherited}},
+		"to a certain protector": {
+			facts{source: open, sourceMayWithhold: all, targetProtector: cat}, choice{open, asSource}},
+		"to a possible protector": {
+			facts{source: open, sourceProtector: ann, targetMayWithhold: all}, choice{open, undecided}},
+		"to a possible weaker one": {
+			facts{source: open, sourceProtector: ann, targetMayWithhold: writes}, choice{ann, closedCopy}},
 	} {
 		f := tt.facts
 		for _, list := range []*[]zk.ACL{&f.sourceProtector, &f.targetProtector, &f.parentProtector} {

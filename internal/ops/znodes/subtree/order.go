@@ -42,8 +42,8 @@ func (w *Write) CloseFirst(interim []zk.ACL) {
 	}
 }
 
-// InterimACL returns what to pass to CloseFirst: final without the readers that it adds. Unless that is final itself and
-// allows the plan, entries for the session follow, by which a later plan can also recognize it.
+// InterimACL returns what to pass to CloseFirst: final without the readers that it adds. Unless that is final itself
+// and allows the plan, entries for the session follow, by which a later plan can also recognize it.
 func (p *Plan) InterimACL(ctx context.Context, old, final []zk.ACL) []zk.ACL {
 	rights := p.identity(ctx)
 	list := commonReaders(final, old)

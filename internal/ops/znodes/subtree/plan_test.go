@@ -290,3 +290,15 @@ func TestDeletesComeFirst(t *testing.T) {
 		}
 	})
 }
+
+// Undo and restore make their own writes, from files that may come from a server with other schemes.
+func TestCheckFindsAnInvalidACL(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		w := &Write{Path: "/a", Create: true, ACL: []zk.ACL{{Perms: zk.PermAll, Scheme: "sasl", ID: "bob"}}}
+		p := &Plan{Site: siteOf(t, zktest.Start(t).Connect()), Writes: []*Write{w}}
+		err := p.Check(t.Context(), func(path string) ([]zk.ACL, bool) { return zk.OpenACL, path == "/" })
+		if !errors.As(err, new(*ForbiddenError)) || !errors.Is(err, zk.ErrInvalidACL) {
+			t.Errorf("got %v", err)
+		}
+	})
+}

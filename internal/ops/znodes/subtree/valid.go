@@ -30,8 +30,8 @@ func (p *permits) needValid(ctx context.Context, path string, list []zk.ACL) {
 		if acl.IsOrdinary(e) || e.Scheme == acl.Auth && p.rights.LoggedIn() || slices.Contains(u.entries, e) {
 			continue
 		}
-		if aclSize(u.entries) > maxUnusualBytes && p.confirm(ctx) != nil { // the caller's confirm returns the error again
-			return
+		if aclSize(u.entries) > maxUnusualBytes && p.confirm(ctx) != nil {
+			return // the caller's confirm returns the error again
 		}
 		u.entries, u.writes = append(u.entries, e), append(u.writes, path)
 	}
@@ -60,8 +60,8 @@ func (u *unusual) try(ctx context.Context, c *zk.Client) error {
 	return errors.Join(errs...)
 }
 
-// tryACL returns an error if list is invalid, or the server does not tell. A server validates the ACL of a setACL before
-// it looks for the znode.
+// tryACL returns an error if list is invalid, or the server does not tell. A server validates the ACL of a setACL
+// before it looks for the znode.
 func tryACL(ctx context.Context, c *zk.Client, path string, list []zk.ACL) error {
 	_, err := c.SetACL(ctx, path, list, impossibleVersion)
 	if errors.Is(err, zk.ErrInvalidACL) || InDoubt(err) {
