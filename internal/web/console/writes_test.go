@@ -140,6 +140,36 @@ func TestLoginsThatShareASessionAreToldApart(t *testing.T) {
 	})
 }
 
+func TestWritesWithFewSessions(t *testing.T) {
+	for _, tt := range []struct {
+		limit      int
+		credential string
+		authors    int
+	}{{1, "", 1}, {2, "", 2}, {2, "digest:ann:secret", 1}, {3, "digest:ann:secret", 2}} {
+		testnet.Bubble(t, func(t *testing.T) {
+			s := consoletest.NewSite(t, false)
+			e := consoletest.Ensemble(t, "default", s.Servers)
+			e.From, e.Users = s.Dir, []string{"alice:one", "bob:two"}
+			c := consoletest.Start(t, console.Options{Ensembles: []*api.Ensemble{e}, MaxSessions: tt.limit})
+			if tt.credential != "" {
+				c = c.As(tt.credential)
+			}
+			sessions := map[string]bool{}
+			for _, user := range e.Users {
+				as := c.With("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user)))
+				s.Create("/a", "")
+				as.Do("POST", "/api/v1/delete", map[string]any{"path": "/a"}).Want(http.StatusOK)
+				var page struct{ Changes []struct{ Session string } }
+				as.Get("/api/v1/history?path=/a").Into(&page)
+				sessions[page.Changes[0].Session] = true
+			}
+			if len(sessions) != tt.authors {
+				t.Errorf("%+v: the sessions are %v", tt, sessions)
+			}
+		})
+	}
+}
+
 func TestWriteWithoutAReplyIsLogged(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s := newLoggedSite(t, consoletest.NewSite(t, false))

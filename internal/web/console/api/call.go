@@ -67,10 +67,10 @@ func (c *Call) Session() (*zk.Client, error) {
 // AuthorSession is like Session, for writes that undo must be able to tell from those of other people, since a
 // transaction records only its session. A caller is known by a name, or else by credentials, or else by a host.
 // The two sessions may have different servers, so each catches up with the other: this one now, and the one that
-// reads before the response.
+// reads before the response. If --max-sessions is too low for that, callers share a session.
 func (c *Call) AuthorSession() (*zk.Client, error) {
 	reader, err := c.Session()
-	if err != nil || c.Name == "" && len(c.Credentials) > 0 {
+	if err != nil || c.Name == "" && len(c.Credentials) > 0 || !c.session.leavesRoom() {
 		return reader, err
 	}
 	host, _, _ := net.SplitHostPort(c.Caller.Address)

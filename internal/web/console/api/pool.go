@@ -167,6 +167,9 @@ func (s *Session) endOnServers() {
 // because it owns the gateway's ephemeral znodes.
 func (s *Session) common() bool { return s.shared && len(s.credentials) == 0 && s.author == "" }
 
+// leavesRoom reports whether the pool's limit allows a session besides s and the common one.
+func (s *Session) leavesRoom() bool { return s.pool.limit > 2 || s.pool.limit == 2 && s.common() }
+
 // Has reports whether s was opened with these arguments.
 func (s *Session) Has(e *Ensemble, credentials []dial.Credential) bool {
 	return s.ensemble == e && slices.Equal(s.credentials, credentials)
