@@ -1661,7 +1661,7 @@ components:
               label: { type: string }
               size: { type: integer, description: Of the new value. }
               cause: { type: string, enum: [multi, sessionEnd, cleanup, reconfig], description: Undo does not bring back what sessionEnd and cleanup have deleted. }
-              ephemeral: { type: boolean, description: Absent also if the znode is older than the logs that were read. }
+              ephemeral: { type: boolean }
               endedBy: { type: string, enum: [expiry, client, operator], description: Why the session of a sessionEnd has ended. }
               session: { type: string }
               user: { type: string }

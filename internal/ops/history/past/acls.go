@@ -20,14 +20,17 @@ import (
 const sharedLists = 64
 
 // ACLs holds the ACLs of the znodes that not everybody may read. Such a znode takes up to 40 bytes, and
-// any other znode takes none.
+// any other znode takes none, unless it is ephemeral.
 type ACLs struct {
 	seed       maphash.Seed
 	restricted map[uint64]*[]proto.ACL // by the hash of the path
+	ephemeral  map[uint64]bool         // likewise
 	shared     []*[]proto.ACL          // the newest last
 }
 
-func newACLs() *ACLs { return &ACLs{seed: maphash.MakeSeed(), restricted: map[uint64]*[]proto.ACL{}} }
+func newACLs() *ACLs {
+	return &ACLs{seed: maphash.MakeSeed(), restricted: map[uint64]*[]proto.ACL{}, ephemeral: map[uint64]bool{}}
+}
 
 // ACLs returns the ACLs after transaction z. It reads a snapshot and its logs once, and builds no tree.
 // The error is ErrNotCovered if the files lack that state.
@@ -76,12 +79,20 @@ func (a *ACLs) Restricted(path string) (list []proto.ACL, restricted bool) {
 	return nil, false
 }
 
+// IsEphemeral reports whether an ephemeral znode has that path.
+func (a *ACLs) IsEphemeral(path string) bool { return a.ephemeral[maphash.String(a.seed, path)] }
+
 // Apply takes note of the next change.
 func (a *ACLs) Apply(c change.Change) {
 	if c.Op == change.SetData {
 		return
 	}
 	key := maphash.String(a.seed, c.Path)
+	if c.Op == change.Create && proto.IsEphemeral(c.Owner) {
+		a.ephemeral[key] = true
+	} else if c.Op != change.SetACL {
+		delete(a.ephemeral, key)
+	}
 	if c.Op == change.Delete || everybodyReads(c.ACL) {
 		delete(a.restricted, key)
 	} else {
@@ -133,7 +144,10 @@ func (s *aclSink) LoadACL(key int64, list []proto.ACL) {
 	}
 }
 
-func (s *aclSink) LoadNode(path, _ []byte, aclKey int64, _ *proto.StatPersisted) error {
+func (s *aclSink) LoadNode(path, _ []byte, aclKey int64, st *proto.StatPersisted) error {
+	if proto.IsEphemeral(st.EphemeralOwner) {
+		s.acls.ephemeral[maphash.Bytes(s.acls.seed, path)] = true
+	}
 	list, known := s.lists[aclKey]
 	if !known { // the ACL is newer than the snapshot's table; nobody may read until the log names it
 		list = new([]proto.ACL)

@@ -57,8 +57,8 @@ func aclsOf(t *tree.Tree) *ACLs {
 	acls := newACLs()
 	var visit func(tree.Ref)
 	visit = func(ref tree.Ref) {
-		if !v.OpenACL(ref) {
-			acls.Apply(change.Change{Op: change.SetACL, Path: v.Path(ref), ACL: v.ACL(ref)})
+		if owner := v.Persisted(ref).EphemeralOwner; owner != 0 || !v.OpenACL(ref) {
+			acls.Apply(change.Change{Op: change.Create, Path: v.Path(ref), ACL: v.ACL(ref), Owner: owner})
 		}
 		v.Children(ref, visit)
 	}

@@ -25,6 +25,7 @@ type tracker struct {
 
 	outer       []string   // see Reader.outer
 	lastRefused proto.Zxid // the last change at whose time one of those refused the session
+	isEphemeral bool       // the znode of the last change
 }
 
 // note takes a change in the subtree, and judges it. The error is past.ErrNotCovered if no snapshot has
@@ -34,6 +35,10 @@ func (t *tracker) note(ctx context.Context, c past.Change) (sight, error) {
 		if err := t.load(ctx, c.Zxid); err != nil {
 			return hidden, err
 		}
+	}
+	t.isEphemeral = t.acls.IsEphemeral(c.Path)
+	if c.Op == change.Create {
+		t.isEphemeral = proto.IsEphemeral(c.Owner)
 	}
 	all := applyChange(t.acls, c.Change)
 	if t.outerRefused(t.outer, all) {

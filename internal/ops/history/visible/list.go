@@ -7,7 +7,6 @@ import (
 	"errors"
 	"slices"
 
-	"paddock/internal/data/change"
 	"paddock/internal/data/storage"
 	"paddock/internal/data/tree"
 	"paddock/internal/ops/history/past"
@@ -24,7 +23,7 @@ type Entry struct {
 	Author past.Author
 	Size   int // of the data
 
-	Ephemeral bool // false if the logs that were read lack its creation
+	Ephemeral bool
 }
 
 // A Page is the last changes in a range.
@@ -96,7 +95,6 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 	t.outer = r.outer(t.root)
 	above := append([]string{r.top(t.root)}, t.outer...) // the highest is last
 	var found []Entry
-	ephemerals := map[string]bool{}
 	_, end := q.Zxids()
 	// The ACLs need all changes, whatever their session and time.
 	all := past.Query{Path: above[len(above)-1], Since: since, Until: past.AtZxid(end), Contiguous: true}
@@ -106,7 +104,6 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 			return nil
 		}
 		last.note(c)
-		ephemeral := followEphemeral(ephemerals, c)
 		if !q.HasPoint(c.Point) && t.acls == nil {
 			return nil
 		}
@@ -125,7 +122,7 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 		if filter.Complete != nil {
 			by = filter.Complete(c, by)
 		}
-		e := Entry{c, by, len(c.Data), ephemeral}
+		e := Entry{c, by, len(c.Data), t.isEphemeral}
 		if !filter.hasAuthor(e) {
 			return nil
 		}
@@ -152,18 +149,6 @@ func (r *Reader) list(ctx context.Context, q past.Query, since past.Moment, filt
 	}
 	slices.Reverse(found)
 	return page, r.fill(ctx, page, t.root, found, last, end, limits)
-}
-
-// followEphemeral updates the paths of the ephemeral znodes, and reports whether c changes one.
-func followEphemeral(paths map[string]bool, c past.Change) bool {
-	if c.Op == change.Create && proto.IsEphemeral(c.Owner) {
-		paths[c.Path] = true
-	}
-	ephemeral := paths[c.Path]
-	if c.Op == change.Delete {
-		delete(paths, c.Path)
-	}
-	return ephemeral
 }
 
 // fill gives page the first entries that the session may read now. last has the changes up to end.
