@@ -15,6 +15,8 @@ import (
 	"paddock/internal/ops/history/past"
 	"paddock/internal/test/servertest"
 	"paddock/internal/test/testnet"
+	"paddock/jute"
+	"paddock/proto"
 	"paddock/zk"
 )
 
@@ -167,6 +169,19 @@ func TestMassExpiryKeepsTheLogShort(t *testing.T) {
 	})
 }
 
+// endings lists the ephemeral znodes in the files of a stopped server, each with who ended its session.
+func (c *cluster) endings(sid int) string {
+	var got []string
+	files := &past.Files{DataDir: c.data(sid)}
+	c.must(files.Changes(c.t.Context(), past.Query{}, func(change past.Change) error {
+		if by := change.EndedBy(); by != "" {
+			got = append(got, change.Path+"="+by)
+		}
+		return nil
+	}, func(past.Gap) error { return nil }))
+	return fmt.Sprint(got)
+}
+
 func TestHistoryTellsWhoEndedASession(t *testing.T) {
 	for _, role := range []string{"leader", "follower"} {
 		runInBubble(t, role, func(t *testing.T) {
@@ -185,19 +200,33 @@ func TestHistoryTellsWhoEndedASession(t *testing.T) {
 			time.Sleep(time.Minute)
 			c.stopAll()
 
-			var got []string
-			files := &past.Files{DataDir: c.data(sid)}
-			c.must(files.Changes(t.Context(), past.Query{}, func(change past.Change) error {
-				if by := change.EndedBy(); by != "" {
-					got = append(got, change.Path+"="+by)
-				}
-				return nil
-			}, func(past.Gap) error { return nil }))
-			if want := "[/client=client /operator=operator /expiry=expiry]"; fmt.Sprint(got) != want {
+			if got, want := c.endings(sid), "[/client=client /operator=operator /expiry=expiry]"; got != want {
 				t.Errorf("got %v, want %v", got, want)
 			}
 			c.wantExpiryLines(clients["client"], nil)
 			c.wantExpiryLines(clients["operator"], nil)
+		})
+	}
+}
+
+// node-zookeeper-client counts its xids from 0, also if it resumes a session.
+func TestCloseWithXidZeroIsNoExpiry(t *testing.T) {
+	for _, role := range []string{"leader", "follower"} {
+		runInBubble(t, role, func(t *testing.T) {
+			c := newClusterWithFiles(t, "ppp", "")
+			c.Start()
+			sid := map[string]int{"leader": c.Leader(), "follower": others(c.Leader())[0]}[role]
+			p := newAuthProbe(t, c.Server(sid), expiryTimeout)
+			p.ask(proto.OpCreate, &proto.Create{Path: "/lock", ACL: zk.OpenACL, Flags: int32(zk.Ephemeral)})
+			p.send(jute.Marshal(&proto.RequestHeader{Xid: 0, Type: proto.OpCloseSession}))
+			if f := p.frame(patience); f == nil || xidOf(f) != 0 {
+				t.Errorf("the response is %x", f)
+			}
+			time.Sleep(time.Minute)
+			c.stopAll()
+			if got, want := c.endings(sid), "[/lock=client]"; got != want {
+				t.Errorf("got %v, want %v", got, want)
+			}
 		})
 	}
 }

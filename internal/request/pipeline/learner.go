@@ -41,6 +41,9 @@ func (l *learner) send(batch []*queuedRequest) {
 		default:
 			c.queue.mu.Lock()
 			req := r.request // copy first: once sent is set, the applier may complete and recycle r
+			if r.write != nil {
+				req.xid = r.write.Cxid
+			}
 			r.sent = true
 			c.queue.mu.Unlock()
 			l.up.Forward(c.session.ID(), req.xid, req.op, req.body, c.wire.encode(req.ids))

@@ -3,6 +3,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"time"
@@ -186,6 +187,7 @@ func (rd *Reader) batchWrite(c *Client, req *request) proto.Code {
 	rd.bytes += r.size()
 	if req.op == proto.OpCloseSession {
 		c.reader.gone = true
+		r.write.Cxid = cmp.Or(req.xid, proto.XidClosed)
 	}
 	if c.reader.gone || len(rd.writes) >= batchWrites || rd.bytes > batchBytes {
 		rd.SubmitWrites()
