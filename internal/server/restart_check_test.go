@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"regexp"
 	"slices"
@@ -140,6 +141,27 @@ func (g *restartRig) upWithLine(line string) {
 	g.Leader()
 }
 
+// upWithLogins is up with server 3 as the leader. Each server accepts its list of SASL users, and logs in as the first.
+func (g *restartRig) upWithLogins(lists ...string) {
+	for i, list := range lists {
+		users, accepted := strings.Fields(list), ""
+		for _, user := range users {
+			accepted += fmt.Sprintf(` user_%s="secret"`, user)
+		}
+		const jaas = `QuorumServer { %[1]s %[2]s; }; QuorumLearner { %[1]s username=%[3]q password="secret"; };`
+		line := peerJAAS(g.t, fmt.Sprintf(jaas,
+			"org.apache.zookeeper.server.auth.DigestLoginModule required", accepted, users[0]))
+		key, file, _ := strings.Cut(strings.TrimSpace(line), "=")
+		g.Servers[i].Settings[key] = file
+	}
+	g.Start(1, 3)
+	g.create(g.connect(g.Leader()), "/first")
+	g.Start(2)
+	if leader := g.Leader(); leader != 3 {
+		g.t.Fatalf("server %d leads", leader)
+	}
+}
+
 // withQuorumPort returns a server line with another quorum port.
 func withQuorumPort(line, port string) string {
 	fields := strings.Split(line, ":")
@@ -148,14 +170,25 @@ func withQuorumPort(line, port string) string {
 }
 
 // upWithTakenPort is up, and then has host listen on a follower's quorum port.
-func (g *restartRig) upWithTakenPort(host *testnet.Host) {
+func (g *restartRig) upWithTakenPort(host *testnet.Host) net.Listener {
 	g.up()
 	ln, err := host.Listen("127.0.0.1:" + strings.Split(g.Members[g.Leader()%3], ":")[1])
 	g.must(err)
 	g.t.Cleanup(func() { ln.Close() })
+	return ln
 }
 
 func (g *restartRig) takeQuorumPort() { g.upWithTakenPort(testnet.Of(g.t).Host(9)) }
+
+func (g *restartRig) giveQuorumPortToAStranger() {
+	ln := g.upWithTakenPort(testnet.Of(g.t).Host(9))
+	go func() {
+		for c, err := ln.Accept(); err == nil; c, err = ln.Accept() {
+			io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n")
+			c.Close()
+		}
+	}()
+}
 
 func (g *restartRig) blockQuorumPort() {
 	firewall := testnet.Of(g.t).Host(9)
@@ -185,6 +218,13 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 		{"all words", "ppp", "4lw.commands.whitelist=*", up, true, "can lose 1"},
 		{"three groups", "ppppp", "group.1=1:2\ngroup.2=3\ngroup.3=4:5", up, true, "can lose 1"},
 		{"quorum TLS", "ppp", "", func(g *restartRig) { g.upWithTLS() }, true, "can lose 1"},
+		{"a SASL user that all accept", "ppp", saslRequired, func(g *restartRig) {
+			g.upWithLogins("new old", "old new", "old new")
+		}, true, "can lose 1"},
+		{"optional SASL that one voter uses", "ppp", saslEnabled, func(g *restartRig) {
+			g.Server(2).Settings["quorum.auth.learnerRequireSasl"] = "true"
+			g.upWithLogins("old", "old", "old")
+		}, true, "can lose 1"},
 		{"small disks", "ppp", "", func(g *restartRig) {
 			g.up()
 			for _, disk := range g.disks {
@@ -268,7 +308,19 @@ func TestTheRestartCheckKeepsItsPromise(t *testing.T) {
 			g.upWithLine(withQuorumPort(g.Members[2], fmt.Sprint(freePort(g.t))))
 		}, false, `the quorum port of server 3 \(it refuses`},
 		{"a blocked quorum port", "ppp", "", (*restartRig).blockQuorumPort, false, `quorum port .* time out`},
-		{"a quorum port in use", "ppp", "", (*restartRig).takeQuorumPort, false, `quorum port of server .*no other process`},
+		{"a quorum port in use", "ppp", "", (*restartRig).takeQuorumPort, false,
+			`the quorum port of server \d \(connections to it time out`},
+		{"a quorum port that another server has", "ppp", "", (*restartRig).giveQuorumPortToAStranger, false,
+			`the quorum port of server \d \(a different server responds`},
+		{"a SASL user that a follower drops too early", "ppp", saslRequired, func(g *restartRig) {
+			g.upWithLogins("old new", "new", "new old")
+		}, false, `to server 2 \(SASL fails\).*SASL settings`},
+		{"SASL that a follower requires too early", "ppp", saslEnabled, func(g *restartRig) {
+			g.Server(2).Settings["quorum.auth.learnerRequireSasl"] = "true"
+			g.Server(2).Settings["quorum.auth.serverRequireSasl"] = "true"
+			g.Server(3).Settings["quorum.auth.learnerRequireSasl"] = "true"
+			g.upWithLogins("old", "old", "old")
+		}, false, `to server 2 \(SASL fails\).*SASL settings`},
 		{"another server list", "ppp", "", func(g *restartRig) {
 			g.Start(2, 3)
 			g.Leader()

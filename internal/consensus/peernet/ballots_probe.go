@@ -19,12 +19,15 @@ import (
 // No opening message begins with it.
 const trialMark = 0xf1
 
+// trialWithin bounds each step of a trial. It is longer than a probe.
+const trialWithin = 3 * callWithin
+
 // ErrQuorumPort is wrapped by an error of Probe if only the quorum port fails.
 var ErrQuorumPort = errors.New("the quorum port fails")
 
 // Probe opens new connections to both ports of m at its configured address, and returns why that fails.
 // Open connections prove nothing about the next election: they outlast certificates, addresses and firewall rules.
-// It sends no opening message, which would replace the connection in use, so it tests TLS but not SASL.
+// It sends no opening message, which would replace the connection in use, so only a trial tests SASL.
 func (b *Ballots) Probe(ctx context.Context, m quorum.Member, leads bool) error {
 	err := b.probe(ctx, m, leads)
 	if isTimeout(err) && ctx.Err() == nil { // a busy host can miss one attempt
@@ -48,6 +51,9 @@ func (b *Ballots) probe(ctx context.Context, m quorum.Member, leads bool) error 
 	addrs := hostPorts(m.Addrs, quorumPort)
 	switch {
 	case want.Token.offersTrial():
+		if err := b.beginTrial(ctx, c, ServiceHost(m)); err != nil {
+			return err
+		}
 		err = b.tryQuorumPort(ctx, c, addrs, want)
 	case !leads: // an Apache leader would log an error
 		err = b.dialPort(ctx, addrs).hangUp()
@@ -102,11 +108,22 @@ func (b *Ballots) probePort(ctx context.Context, addrs []string, want Identity) 
 	return c, err
 }
 
-// tryQuorumPort probes want's quorum port, which it has want open by a request on c.
+// beginTrial asks for a trial, and authenticates as on any other connection to host.
+func (b *Ballots) beginTrial(ctx context.Context, c net.Conn, host string) error {
+	_, err := converse(ctx, c, trialWithin, func(o *opening) error {
+		if _, err := o.Write([]byte{trialMark}); err != nil {
+			return err
+		}
+		if err := b.login(o, host); err != nil {
+			return err
+		}
+		return exchangeMarks(o)
+	})
+	return err
+}
+
+// tryQuorumPort probes want's quorum port, and ends the trial on c.
 func (b *Ballots) tryQuorumPort(ctx context.Context, c net.Conn, addrs []string, want Identity) error {
-	if err := exchangeMarks(c); err != nil {
-		return err
-	}
 	defer exchangeMarks(c) // the port must be closed before a transfer of leadership begins
 	probe, err := b.probePort(ctx, addrs, want)
 	return reached{conn: probe, err: err}.hangUp()
@@ -114,11 +131,15 @@ func (b *Ballots) tryQuorumPort(ctx context.Context, c net.Conn, addrs []string,
 
 // exchangeMarks sends trialMark, and waits for the peer's next byte.
 func exchangeMarks(c net.Conn) error {
-	c.SetDeadline(deadline(3 * callWithin)) // longer than a probe
+	c.SetDeadline(deadline(trialWithin))
 	if _, err := c.Write([]byte{trialMark}); err != nil {
 		return err
 	}
-	_, err := io.ReadFull(c, make([]byte, 1))
+	next := make([]byte, 1)
+	_, err := io.ReadFull(c, next)
+	if err == nil && next[0] != trialMark {
+		return errSASL // see answerTrial
+	}
 	return err
 }
 
@@ -128,6 +149,13 @@ func (b *Ballots) answerTrial(o *opening) error {
 		return nil
 	}
 	o.Read(make([]byte, 1)) // the byte that peek has returned
+	if err := b.authenticate(o, 0); err != nil {
+		writeToken(o, saslFailure, nil) // a peer without SASL would see only the end of the connection
+		return err
+	}
+	if _, err := o.Read(make([]byte, 1)); err != nil { // the second mark
+		return errOnlyAsked
+	}
 	b.mu.Lock()
 	own := b.own
 	b.mu.Unlock()

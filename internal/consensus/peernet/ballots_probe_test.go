@@ -5,8 +5,10 @@ package peernet
 import (
 	"errors"
 	"fmt"
+	"os"
 	"testing"
 
+	"paddock/internal/consensus/quorum"
 	"paddock/internal/test/testnet"
 )
 
@@ -61,4 +63,35 @@ func TestProbeKnowsATokenAfterReset(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+func TestProbeRepeatsATimeoutOnce(t *testing.T) {
+	for missed, want := range []error{nil, nil, os.ErrDeadlineExceeded} {
+		inBubble(t, fmt.Sprint(missed, " missed"), func(t *testing.T) {
+			dir := newDirectory()
+			low, high := callerRig(t, dir, 1, "127.0.0.1", 11), callerRig(t, dir, 2, "127.0.0.1", 23)
+			high.Send(1, []byte("23"))
+			low.got(2, "23")
+			addr, listen := freeAddr(t)
+			busy, err := listen(hostPort(addr.Host, addr.ElectionPort))
+			if err != nil {
+				t.Fatal(err)
+			}
+			go func() {
+				for n := 0; ; n++ {
+					c, err := busy.Accept()
+					if err != nil {
+						return
+					}
+					defer c.Close()
+					if n >= missed {
+						c.Write(Identity{Sid: 2}.answer())
+					}
+				}
+			}()
+			if err := low.Probe(t.Context(), quorum.Member{ID: 2, Addrs: []quorum.Addr{addr}}, true); !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		})
+	}
 }

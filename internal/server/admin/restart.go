@@ -62,7 +62,8 @@ func (a *Admin) links() answer {
 	time.Sleep(time.Until(next))
 	test = linkTest{time.Now(), "ok\n"}
 	if failures := a.src.Peer.ProbeLinks(context.Background()); len(failures) > 0 {
-		test.response = word(fmt.Sprintf("unreachable: %s\nTLS fails: %t\n", failures, failures.HasTLS()))
+		test.response = word(fmt.Sprintf("unreachable: %s\nTLS fails: %t\nSASL fails: %t\n",
+			failures, failures.HasTLS(), failures.HasSASL()))
 	}
 	return test.response
 }

@@ -34,7 +34,13 @@ func (f LinkFailures) String() string {
 
 // HasTLS reports whether TLS is among the causes.
 func (f LinkFailures) HasTLS() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(f)), peernet.IsSecurityError)
+	isTLS := func(err error) bool { return peernet.IsSecurityError(err) && !peernet.IsSASLError(err) }
+	return slices.ContainsFunc(slices.Collect(maps.Values(f)), isTLS)
+}
+
+// HasSASL reports whether SASL is among the causes.
+func (f LinkFailures) HasSASL() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(f)), peernet.IsSASLError)
 }
 
 // ProbeLinks tests new connections to each other voter, as an election needs them. An observer tests none.
@@ -62,7 +68,7 @@ func (d *Driver) ProbeLinks(ctx context.Context) LinkFailures {
 }
 
 // checkElection returns an error if a leader would give up working connections for ones that fail. One follower that
-// is out of reach may have just stopped, and the others can do without it. One that runs, but fails TLS or has
+// is out of reach may have just stopped, and the others can do without it. One that runs, but fails TLS or SASL or has
 // no working quorum port, may win the election.
 func (d *Driver) checkElection(ctx context.Context) error {
 	if d.view.current().Role != proto.Leading {
@@ -73,7 +79,7 @@ func (d *Driver) checkElection(ctx context.Context) error {
 	maps.DeleteFunc(failures, func(sid int64, _ error) bool { return !synced(sid) })
 	works := func(sid int64) bool { return synced(sid) && failures[sid] == nil }
 	cannotLead := errors.Is(errors.Join(slices.Collect(maps.Values(failures))...), peernet.ErrQuorumPort)
-	if len(failures) > 0 && (cannotLead || failures.HasTLS() || !members.Quorum(works)) {
+	if len(failures) > 0 && (cannotLead || failures.HasTLS() || failures.HasSASL() || !members.Quorum(works)) {
 		return fmt.Errorf("%w: the election would fail, because this server cannot open a new connection to %s",
 			ErrNotHanded, failures)
 	}

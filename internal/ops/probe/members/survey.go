@@ -97,8 +97,11 @@ func survey(
 }
 
 func linkWarning(ctx context.Context, c words.Client, addr string) string {
-	voters, byTLS, err := c.Unreachable(ctx, addr)
+	voters, byTLS, bySASL, err := c.Unreachable(ctx, addr)
 	advice := "Check its server list, the firewall, and that no other process has the port"
+	if bySASL {
+		advice = "Give all servers matching quorum SASL settings and credentials, and restart the leader last"
+	}
 	if byTLS {
 		advice = "Check the quorum certificates. If a majority has bad ones, restart all of them at once"
 	}

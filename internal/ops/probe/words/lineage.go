@@ -32,12 +32,12 @@ type Lineage struct {
 }
 
 // Unreachable sends link, and returns the voters to which the server cannot open a new connection, or "".
-func (c Client) Unreachable(ctx context.Context, addr string) (voters string, byTLS bool, err error) {
+func (c Client) Unreachable(ctx context.Context, addr string) (voters string, byTLS, bySASL bool, err error) {
 	const testTime = 11 * time.Second // for a test in progress and the next one
 	c.Timeout += testTime
 	text, err := c.Ask(ctx, addr, "link")
 	f := Pairs(text, "\n", ": ")
-	return f["unreachable"], f["TLS fails"] == "true", err
+	return f["unreachable"], f["TLS fails"] == "true", f["SASL fails"] == "true", err
 }
 
 // Lineage sends lnge. After an error, the result is zero.
