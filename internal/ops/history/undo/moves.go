@@ -26,6 +26,14 @@ type move struct {
 	until proto.Zxid
 }
 
+// with returns the smallest selection that has both.
+func (m move) with(other move) move {
+	for !tree.Contains(m.root, other.root) {
+		m.root = path.Dir(m.root)
+	}
+	return move{m.root, max(m.until, other.until)}
+}
+
 // anySession is the maker of an ephemeral znode.
 const anySession = 0
 
@@ -42,12 +50,6 @@ func (m moves) findEphemerals(v tree.View) {
 	}
 }
 
-// needs reports whether noteOutside would do anything with a change in the range.
-func (m moves) needs(g change.Glimpse) bool {
-	_, known := m.makers[g.Path]
-	return known || g.Op == change.Create || g.Op == change.Delete
-}
-
 // noteOutside takes a change outside root, in the range or after it.
 func (m moves) noteOutside(c past.Change, root string, inRange bool) {
 	maker, known := m.makers[c.Path]
@@ -58,7 +60,7 @@ func (m moves) noteOutside(c past.Change, root string, inRange bool) {
 	switch {
 	case c.Op == change.Delete:
 		if !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session]) {
-			m.widen(c, root)
+			m.by[c.Session] = cmp.Or(m.by[c.Session], move{root: root}).with(move{c.Path, c.Zxid})
 		}
 	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
 		m.makers[c.Path] = anySession
@@ -67,12 +69,4 @@ func (m moves) noteOutside(c past.Change, root string, inRange bool) {
 	case c.Op == change.Create:
 		m.makers[c.Path] = c.Session
 	}
-}
-
-func (m moves) widen(deletion past.Change, root string) {
-	common := cmp.Or(m.by[deletion.Session].root, root)
-	for !tree.Contains(common, deletion.Path) {
-		common = path.Dir(common)
-	}
-	m.by[deletion.Session] = move{common, deletion.Zxid}
 }

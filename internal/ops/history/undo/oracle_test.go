@@ -64,6 +64,8 @@ type oracle struct {
 	events []event
 	now    map[string]*state
 
+	afterGap int // the number of the first event after the gap, or 0
+
 	tree    map[string]*state   // afterwards
 	left    map[string]bool     // the report
 	guards  map[string][]string // for each written value, the znodes that kept it from the public
@@ -234,7 +236,7 @@ func (o *oracle) decide(paths []string) {
 	doomed = slices.DeleteFunc(doomed, func(at string) bool { // the only copy of a moved value stays
 		data := o.now[at].parts[valueAspect]
 		had := func(old string) bool { return o.lastDeletion(old).before.parts[valueAspect] == data }
-		moved := data != "" && slices.ContainsFunc(stayDeleted, had)
+		moved := data != "" && slices.ContainsFunc(stayDeleted, had) || o.lostItsOriginal(o.now[at].id)
 		o.left[at] = o.left[at] || moved
 		return moved
 	})
@@ -250,6 +252,40 @@ func (o *oracle) decide(paths []string) {
 			o.left[at] = true
 		}
 	}
+}
+
+// lostItsOriginal reports whether a client has deleted the original of a created znode, unless that is selected.
+func (o *oracle) lostItsOriginal(id int) bool {
+	data := o.events[id-1].after.parts[valueAspect]
+	return slices.ContainsFunc(o.events, func(e event) bool {
+		return e.deletes() && e.by == "other" && e.unseen == 0 && e.before.life != ephemeralZnode &&
+			!o.stories[e.path].fresh[e.id()] && o.copiedValue(e) == data
+	})
+}
+
+// copiedValue returns the first value of a deleted znode that a selected create has repeated, or "".
+func (o *oracle) copiedValue(deletion event) (copied string) {
+	var original *state
+	made := map[string]bool{}
+	for _, e := range o.events[:deletion.n] {
+		if e.path == deletion.path && !e.deletes() && e.id() == deletion.id() {
+			original = e.after
+		}
+		if e.creates() && o.stories[e.path].fresh[e.id()] {
+			data := e.after.parts[valueAspect]
+			made[data] = true
+			if copied == "" && original != nil && original.parts[valueAspect] == data {
+				copied = data
+			}
+		}
+		if e.n+1 == o.afterGap { // nothing shows since when it has had its value
+			copied = ""
+			if original != nil && made[original.parts[valueAspect]] {
+				copied = original.parts[valueAspect]
+			}
+		}
+	}
+	return copied
 }
 
 // created reports whether a znode that the selected changes have created is free to go, but for its children.
