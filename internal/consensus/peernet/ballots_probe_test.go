@@ -89,7 +89,8 @@ func TestProbeRepeatsATimeoutOnce(t *testing.T) {
 					}
 				}
 			}()
-			if err := low.Probe(t.Context(), quorum.Member{ID: 2, Addrs: []quorum.Addr{addr}}, true); !errors.Is(err, want) {
+			m := quorum.Member{ID: 2, Addrs: []quorum.Addr{addr}}
+			if err := low.Probe(t.Context(), m, true); !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		})
