@@ -74,7 +74,7 @@ func (s *shell) printDifference(diff *subtree.Difference) {
 	fmt.Fprintln(s.out, diff.Kind, s.out.safe(diff.Path))
 	if diff.Data {
 		live, want := value.Open(diff.LiveData, value.View{}), value.Open(diff.WantData, value.View{})
-		if live.Format == value.Hex || want.Format == value.Hex {
+		if live.IsBinary() || want.IsBinary() {
 			fmt.Fprintf(s.out, "  binary data: %d bytes live, %d in the file\n", len(diff.LiveData), len(diff.WantData))
 		} else {
 			data := value.CompareIndented(live, want)

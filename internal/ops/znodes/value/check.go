@@ -63,9 +63,12 @@ func (v *Value) syntax(name, text string) string {
 		return formatOf(text)
 	}
 	for _, format := range []string{named, formatOf(old)} {
-		if format != "" && findFlaw(old, format) == nil {
+		if format != "" && format != Text && findFlaw(old, format) == nil {
 			return format
 		}
+	}
+	if isYAMLCollection(old) { // its lines need not look like YAML
+		return YAML
 	}
 	return ""
 }

@@ -87,3 +87,15 @@ func FuzzProblem(f *testing.F) {
 		}
 	})
 }
+
+func TestYAMLIsCheckedWhateverItsLines(t *testing.T) {
+	for _, old := range []string{"hosts: [\n  a\n]\nb: 2\n", "cn=admin: 1\nb: 2\n", "? key\n: 1\n"} {
+		if Open([]byte(old), View{}).Problem("config", old+`d: "open`) == "" {
+			t.Errorf("an open quote after %q passes", old)
+		}
+	}
+	const log = "2024-01-01 10:00:00 INFO: a: b\n2024-01-01 10:00:01 WARN: b\n"
+	if problem := Open(nil, View{}).Problem("log", log); problem != "" {
+		t.Errorf("lines of a log: %s", problem)
+	}
+}

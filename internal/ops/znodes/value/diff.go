@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aymanbagabas/go-udiff"
 
@@ -38,7 +39,7 @@ type Line struct {
 // Same reports whether two values are equal. Null is not the same as empty.
 func Same(a, b []byte) bool { return subtree.SameData(a, b) }
 
-// Compare returns the diff of two values' texts. If only one is shown as hex, both are.
+// Compare returns the diff of two values' texts. If only one is binary, both are shown as hex.
 func Compare(a, b *Value) Diff { return compare(a, b, false) }
 
 // CompareIndented is like Compare, but indents compact JSON and XML, unless that would hide the change.
@@ -49,9 +50,11 @@ func compare(a, b *Value, indent bool) Diff {
 	if d.Same {
 		return d
 	}
-	if a.Format == Hex || b.Format == Hex {
+	if a.IsBinary() || b.IsBinary() {
 		a, b = new(*a), new(*b)
 		a.Format, b.Format = Hex, Hex
+	} else {
+		a, b = a.escaped(), b.escaped()
 	}
 	before, after := a.Text(), b.Text()
 	left, right := before, after
@@ -78,6 +81,26 @@ func compare(a, b *Value, indent bool) Diff {
 		d.Note = "The value gains a final line end."
 	}
 	return d
+}
+
+// IsBinary reports whether v is shown as hex, and not just for want of a character set.
+func (v *Value) IsBinary() bool { return v.Format == Hex && !v.NeedsCharset }
+
+// escaped returns v with \xNN for each byte beyond ASCII if it needs a character set, since a diff offers none.
+func (v *Value) escaped() *Value {
+	if !v.NeedsCharset {
+		return v
+	}
+	text := new(*v)
+	text.Format, text.plain = Text, nil
+	for _, b := range v.plain {
+		if b < utf8.RuneSelf {
+			text.plain = append(text.plain, b)
+		} else {
+			text.plain = fmt.Appendf(text.plain, `\x%02x`, b)
+		}
+	}
+	return text
 }
 
 // CompareLines returns the lines that differ between two texts, with three lines around them.

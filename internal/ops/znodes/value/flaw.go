@@ -205,6 +205,15 @@ func repeatedKey(n *yaml.Node) *yaml.Node {
 	return nil
 }
 
+// isYAMLCollection tells YAML of several lines from prose, which is a valid scalar.
+func isYAMLCollection(text string) bool {
+	var document yaml.Node
+	if !strings.Contains(text, "\n") || yaml.Unmarshal([]byte(asYAML11(text)), &document) != nil {
+		return false
+	}
+	return len(document.Content) > 0 && len(document.Content[0].Content) > 0 && flawOfYAML(text) == nil
+}
+
 // offsetOf returns the offset of a character. Lines and columns count from 1.
 func offsetOf(text string, line, column int) int {
 	for offset, r := range text {

@@ -32,6 +32,9 @@ func (v *Value) defaultFormat() string {
 	if format == JSON && !json.Valid([]byte(text)) { // it may be HOCON or Python, whose every save would get a warning
 		return Text
 	}
+	if format == XML && !strings.HasSuffix(strings.TrimSpace(text), ">") { // it may be prose, such as "<none> yet"
+		return Text
+	}
 	return format
 }
 
@@ -43,7 +46,7 @@ var (
 		`(?:-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)?\s*\]$)`)
 	likeXML      = regexp.MustCompile(`^<[\pL_?!]`)
 	propertyLine = regexp.MustCompile(`^[\pL\d_.\[\]/-]+[ \t]*=`)
-	yamlLine     = regexp.MustCompile(`^(?:---|\.\.\.|%YAML|-|[^=]+:)(?:\s|$)`)
+	yamlLine     = regexp.MustCompile(`^(?:---|\.\.\.|%YAML|-|[^=:]+:)(?:\s|$)`)
 )
 
 // formatOf returns the format that a text is meant to have, even with a mistake in it.

@@ -53,7 +53,7 @@ func commonView(values ...[]byte) (view View, ok bool) {
 	hasUTF8 := false
 	for _, data := range values {
 		v := Open(data, View{})
-		if data == nil || v.Format == Hex && !v.NeedsCharset {
+		if data == nil || v.IsBinary() {
 			return view, false
 		}
 		if v.NeedsCharset {

@@ -90,8 +90,8 @@ func splice(data []byte, charset, text string) (out []byte, err error) {
 		return nil, errors.New("the edit would merge adjacent bytes into a different character or line ending: " +
 			"edit the value as hex")
 	}
-	if addsUTF8 && isLegacyText(out) {
-		return nil, errors.New("the edit would mix UTF-8 with another character set: choose that of the value first")
+	if addsUTF8 && isLegacyText(data) {
+		return nil, errors.New("the edit would add UTF-8 to text in another character set: choose that of the value first")
 	}
 	return out, nil
 }

@@ -97,7 +97,7 @@ func TestEditKeepsOtherBytes(t *testing.T) {
 		{"Latin-1", "M\xfcller", View{Charset: Latin1}, "Müller, Köln", "M\xfcller, K\xf6ln", ""},
 		{"UTF-8 into Latin-1", "M\xfcller", View{Format: Text}, "M\ufffdller, Köln", "", "another character set"},
 		{"ASCII into Latin-1", "M\xfcller", View{Format: Text}, "M\ufffdller, Bonn", "M\xfcller, Bonn", ""},
-		{"UTF-8 in place of Latin-1", "M\xfcller", View{Format: Text}, "Müller", "Müller", ""},
+		{"UTF-8 in place of Latin-1", "M\xfcller", View{Format: Text}, "Müller", "", "another character set"},
 		{"not in Latin-1", "M\xfcller", View{Charset: Latin1}, "Müller €", "", "ISO-8859-1 has no"},
 		{"hex", "\x00\x01", View{}, "00 FF\n0d", "\x00\xff\r", ""},
 		{"half a byte", "\x00", View{}, "0", "", "pairs"},
