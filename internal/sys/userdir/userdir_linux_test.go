@@ -112,6 +112,20 @@ func TestRootCreatesForTheUserOfItsDirectory(t *testing.T) {
 	wantOwner(t, alice, "home/d", "home/d/f")
 }
 
+// An export has the values of znodes that only some users may read.
+func TestRootCreatesPrivateFiles(t *testing.T) {
+	defer unix.Umask(unix.Umask(0))
+	dir := t.TempDir()
+	must(t, fillRoot(dir))
+	for name, want := range map[string]fs.FileMode{"d": 0o700, "d/f": 0o600} {
+		info, err := os.Stat(filepath.Join(dir, name))
+		must(t, err)
+		if got := info.Mode().Perm(); got != want {
+			t.Errorf("%s has the mode %v, want %v", name, got, want)
+		}
+	}
+}
+
 func TestEveryCallChecksLinks(t *testing.T) {
 	for name, call := range calls {
 		t.Run(name, func(t *testing.T) {

@@ -128,3 +128,24 @@ func TestBackupDoesNotFollowLogsAcrossARestore(t *testing.T) {
 		}
 	})
 }
+
+// A new session does not change the digest, so the backup and the restored server have equal trees at that zxid.
+func TestBackupDoesNotTakeARestoreForItsLastTransaction(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		s, earlier, dir := servertest.Start(t, settings()), t.TempDir(), t.TempDir()
+		create(t, s, "/kept")
+		backUp(t, ofServer(t, s), earlier)
+		connect(t, s).Detach()
+		end := backUp(t, ofServer(t, s), dir).Last
+		empty(t, s)
+		restoreDir(t, earlier, past.Moment{}, s.DataDir)
+		if z, _ := datadir.RestoredZxid(vfs.OS, datadir.Files(s.DataDir)); z != end {
+			t.Fatalf("the restore has the zxid %s, want %s", z, end)
+		}
+		must(t, s.Start())
+		create(t, s, "/new")
+		if _, err := ToDir(t.Context(), ofServer(t, s), dir); !errors.Is(err, ErrOtherHistory) {
+			t.Errorf("got %v, want another history", err)
+		}
+	})
+}

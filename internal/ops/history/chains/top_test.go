@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -245,6 +246,20 @@ func TestStrayFileAtTheTopIsNoChain(t *testing.T) {
 			r.Errorf("the chains are %v: %v", backups, err)
 		}
 		wantText(r.T, warnings, stray)
+	})
+}
+
+func TestUsersFilesAreNoPartOfTheTop(t *testing.T) {
+	plain(t, func(r *rig, dir string) {
+		r.runAfter(0, "0")
+		want, err := Histories(r.Context(), r.store)
+		must(r.T, err)
+		for _, name := range []string{"README", "history-of-restores.txt"} { // the second begins like a note
+			must(r.T, os.WriteFile(filepath.Join(dir, name), []byte("the user's"), 0o600))
+		}
+		if got, err := Histories(r.Context(), r.store); err != nil || !slices.Equal(got, want) {
+			r.Errorf("the series are %+v, want %+v: %v", got, want, err)
+		}
 	})
 }
 

@@ -5,10 +5,12 @@ package past_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"paddock/internal/data/datadir"
+	"paddock/internal/ops/history/manifest"
 	"paddock/internal/ops/history/past"
 	"paddock/internal/ops/znodes/aclsubtrees"
 )
@@ -61,5 +63,20 @@ func TestListOfFiles(t *testing.T) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})
+	}
+}
+
+// Taking a missing record for an empty one would treat the znodes of a protected subtree as open.
+func TestListOfABackup(t *testing.T) {
+	for name, record := range map[string][]string{"no record": nil, "an empty record": {}, "a record": {"/r"}} {
+		dir := t.TempDir()
+		text := manifest.Manifest{Subtrees: record}.Encode()
+		if err := os.WriteFile(filepath.Join(dir, manifest.Name), text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		list := (&past.Files{DataDir: dir}).List(t.Context(), "")
+		if list.Unknown != (record == nil) || !slices.Equal(list.Patterns, record) {
+			t.Errorf("%s: got %+v", name, list)
+		}
 	}
 }
