@@ -46,7 +46,7 @@ func TestToolsAgainstACLModel(t *testing.T) {
 	must(t, err)
 	defer output.Close()
 
-	seed, cases, played := testutil.Seed(t), testutil.Sample(300, 2000), 0
+	seed, cases, played := testutil.Seed(t), testutil.Cases(300, 2000), 0
 	seen := map[string]int{}
 	for i := range cases {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

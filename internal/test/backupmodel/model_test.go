@@ -36,7 +36,7 @@ func TestModel(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the goroutines take turns, so more threads would only spin
 	keepFilesInMemory(t)
-	first, seeds := testutil.Seed(t), testutil.Sample(20, 500)
+	first, seeds := testutil.Seed(t), testutil.Cases(20, 500)
 	counts, played := map[string]int{}, 0
 	for i := range uint64(seeds) {
 		t.Run(fmt.Sprint(first+i), func(t *testing.T) {

@@ -20,6 +20,15 @@ func Sample(small, full int) int {
 	return small
 }
 
+// Cases is like Sample for a model that takes minutes. With fixed seeds, as in the gate, the long form plays a fifth:
+// it would only repeat the same cases, whereas fresh ones can find something.
+func Cases(small, full int) int {
+	if os.Getenv("PADDOCK_SEEDS") == "fixed" {
+		full /= 5
+	}
+	return Sample(small, full)
+}
+
 // Seed returns and prints the seed of a random test. It is fixed in go test, which therefore refuses
 // only what a change has broken. The long form draws a fresh seed if PADDOCK_SEEDS is "fresh".
 // PADDOCK_SEED repeats a run.
