@@ -275,54 +275,39 @@ func TestMoveWithinThePathThatTheRangeCutsOff(t *testing.T) {
 	m.expect(untouched)
 }
 
-func TestMoveBySeveralSessions(t *testing.T) {
-	for name, byAuthor := range map[string]int{"cp and deleteall": 0, "an interrupted mv": 1} {
-		for _, selection := range []string{"/new", "/ --session AUTHOR"} {
-			t.Run(name+" at "+selection, func(t *testing.T) {
-				m := newMistake(t)
-				m.do(m.author, put("/new", "good"), put("/new/a", "good"), put("/new/b", "good"))
-				deletions := []zk.Op{drop("/app/a"), drop("/app/b"), drop("/app")}
-				m.do(m.author, deletions[:byAuthor]...)
-				m.do(m.login("next"), deletions[byAuthor:]...)
-				m.undo(selection+" --creates", 3)
-				m.follow("left /new/b: .*to revert the move")
-				m.expect(untouched)
-			})
-		}
-	}
-}
-
-func TestWhatCountsAsACopy(t *testing.T) {
-	for name, tt := range map[string]struct {
-		value                 string
-		copying, beforeItsEnd []zk.Op
-		want                  string
-	}{
-		"empty, with the same name": {"", []zk.Op{put("/app/old", "")}, nil, "/app/old="},
-		"its original changes":      {"v", []zk.Op{put("/app/new", "v")}, []zk.Op{change("/old", "w")}, "/app/new=v"},
-		"it is filled later":        {"v", []zk.Op{put("/app/new", ""), change("/app/new", "v")}, nil, "/app/new=v"},
-	} {
-		t.Run(name, func(t *testing.T) {
+func TestRangeThatEndsInTheMiddleOfACopy(t *testing.T) {
+	for _, root := range []string{"/", "/new"} {
+		t.Run(root, func(t *testing.T) {
 			m := newMistake(t)
-			m.do(m.other, put("/old", "first"), change("/old", tt.value))
-			m.do(m.author, tt.copying...)
-			m.do(m.other, append(tt.beforeItsEnd, drop("/old"))...)
-			m.undo("/app --creates --values", 3)
-			m.expect(untouched + " " + tt.want)
+			m.do(m.author, put("/new", ""), put("/new/a", "good"))
+			until := m.author.LastZxid().String()
+			m.do(m.author, put("/new/b", "good"), drop("/app/a"), drop("/app/b"))
+			m.undo(root+" --creates --until "+until, 3)
+			m.expect("/app=good /new= /new/a=good /new/b=good")
+			m.follow("left /new/a: .*to revert the move")
+			m.expect(untouched)
 		})
 	}
 }
 
-func TestJunkIsNoCopy(t *testing.T) {
+func TestLaterDeletionsWithinThePathThatAreNoMove(t *testing.T) {
 	m := newMistake(t)
-	m.do(m.other, put("/earlier", "junk"), drop("/earlier"), put("/app/done", "order"), put("/empty", ""),
-		zk.CreateOp("/lock", []byte("junk"), zk.OpenACL, zk.Ephemeral))
-	m.do(m.author, put("/scratch", "junk"), put("/app/1", "junk"), put("/app/2", "junk"), put("/app/3", ""),
-		put("/app/4", "good"), drop("/scratch"))
-	m.do(m.other, drop("/app/1"), drop("/app/done"), drop("/empty"), drop("/lock"))
-	m.do(m.other, put("/later", "junk"), drop("/later"))
-	m.undo("/app --creates --session AUTHOR", 0)
-	m.expect(untouched)
+	m.do(m.author, lock("/app/lock"), put("/app/marker", ""), put("/app/c", "good"))
+	until := m.author.LastZxid().String()
+	m.do(m.author, put("/app/later", ""), drop("/app/later"), drop("/app/marker"), drop("/app/lock"))
+	m.do(m.other, drop("/app/a"))
+	m.undo("/app --creates --session AUTHOR --until "+until, 0)
+	m.expect("/app=good /app/b=good")
+}
+
+func TestTakeBackRestoresACopyWhoseOriginalAnotherSessionDeleted(t *testing.T) {
+	m := newMistake(t)
+	m.do(m.author, put("/new", "good"))
+	m.do(m.other, drop("/app/a"))
+	m.undo("/new --creates", 0)
+	m.expect("/app=good /app/b=good")
+	m.follow("To take this back")
+	m.expect("/app=good /app/b=good /new=good")
 }
 
 func TestOwnLockOrMarkerIsNoMove(t *testing.T) {

@@ -3,7 +3,6 @@
 package undo
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -101,12 +100,8 @@ func (p *Plan) remedy(j *job) string {
 	case Denied:
 		return "undo again with a login that may"
 	case Moved:
-		if t := p.target; t.isMoved(j.record) {
-			m := cmp.Or(t.moves.by[j.creator], t.copies.move)
-			s := t.selection([]Session{{ID: proto.SessionID(j.creator)}})
-			if deleters := t.copies.deleters[j.content]; deleters != nil {
-				m, s.sessions = m.with(t.copies.move), append(s.sessions, deleters...)
-			}
+		if m, ok := p.target.moves.by[j.creator]; ok {
+			s := p.target.selection([]Session{{ID: proto.SessionID(j.creator)}})
 			s.root, s.until = m.root, max(s.until, m.until)
 			return "to revert the move: " + command(append(s.args(), "-i"), p.opt.Flags)
 		}

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"paddock/proto"
 )
 
 // The oracle applies the table of docs/recovery/history.md to what a model has done. It reads no files, and shares no
@@ -40,10 +42,11 @@ func (s *state) public() bool { return strings.HasPrefix(s.parts[aclAspect], "pu
 type event struct {
 	n             int
 	path          string
-	before, after *state // nil for a create and a delete
-	aspect        int    // of an edit
-	by            string // "chosen", "other" or "server"
-	unseen        int    // the number of the stretch of history that the files lack, or 0
+	before, after *state          // nil for a create and a delete
+	aspect        int             // of an edit
+	by            string          // "chosen", "other" or "server"
+	session       proto.SessionID // of a client
+	unseen        int             // the number of the stretch of history that the files lack, or 0
 	closedAbove   []string
 }
 
@@ -64,7 +67,8 @@ type oracle struct {
 	events []event
 	now    map[string]*state
 
-	afterGap int // the number of the first event after the gap, or 0
+	firstRead  int // the number of the first event in the range, or after its gap
+	afterRange int // the number of the first event after the range
 
 	tree    map[string]*state   // afterwards
 	left    map[string]bool     // the report
@@ -236,7 +240,7 @@ func (o *oracle) decide(paths []string) {
 	doomed = slices.DeleteFunc(doomed, func(at string) bool { // the only copy of a moved value stays
 		data := o.now[at].parts[valueAspect]
 		had := func(old string) bool { return o.lastDeletion(old).before.parts[valueAspect] == data }
-		moved := data != "" && slices.ContainsFunc(stayDeleted, had) || o.lostItsOriginal(o.now[at].id)
+		moved := data != "" && slices.ContainsFunc(stayDeleted, had) || o.isCutOff(o.now[at].id)
 		o.left[at] = o.left[at] || moved
 		return moved
 	})
@@ -254,38 +258,17 @@ func (o *oracle) decide(paths []string) {
 	}
 }
 
-// lostItsOriginal reports whether a client has deleted the original of a created znode, unless that is selected.
-func (o *oracle) lostItsOriginal(id int) bool {
-	data := o.events[id-1].after.parts[valueAspect]
-	return slices.ContainsFunc(o.events, func(e event) bool {
-		return e.deletes() && e.by == "other" && e.unseen == 0 && e.before.life != ephemeralZnode &&
-			!o.stories[e.path].fresh[e.id()] && o.copiedValue(e) == data
+// isCutOff reports whether the session that created a znode deleted one after the range that was not only its own.
+func (o *oracle) isCutOff(id int) bool {
+	creator := o.events[id-1].session
+	return slices.ContainsFunc(o.events[o.afterRange:], func(e event) bool {
+		if !e.deletes() || e.session != creator || e.unseen != 0 || e.before.life == ephemeralZnode {
+			return false
+		}
+		return slices.ContainsFunc(o.events[:e.n], func(earlier event) bool {
+			return earlier.id() == e.id() && (earlier.session != creator || earlier.n < o.firstRead)
+		})
 	})
-}
-
-// copiedValue returns the first value of a deleted znode that a selected create has repeated, or "".
-func (o *oracle) copiedValue(deletion event) (copied string) {
-	var original *state
-	made := map[string]bool{}
-	for _, e := range o.events[:deletion.n] {
-		if e.path == deletion.path && !e.deletes() && e.id() == deletion.id() {
-			original = e.after
-		}
-		if e.creates() && o.stories[e.path].fresh[e.id()] {
-			data := e.after.parts[valueAspect]
-			made[data] = true
-			if copied == "" && original != nil && original.parts[valueAspect] == data {
-				copied = data
-			}
-		}
-		if e.n+1 == o.afterGap { // nothing shows since when it has had its value
-			copied = ""
-			if original != nil && made[original.parts[valueAspect]] {
-				copied = original.parts[valueAspect]
-			}
-		}
-	}
-	return copied
 }
 
 // created reports whether a znode that the selected changes have created is free to go, but for its children.

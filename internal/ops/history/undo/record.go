@@ -27,7 +27,6 @@ type record struct {
 	deleter        int64      // the session that made deleted
 	lastByOther    proto.Zxid // see search; as of that deletion
 	creator        int64      // the session that made created
-	content        content    // of created; see copies
 	counter        int32      // the highest that the path has had
 	removedBy      actor      // who deleted it last
 	replaced       bool       // a chosen author has recreated deleted

@@ -37,7 +37,6 @@ type search struct {
 	unrequested           unrequested
 	multis                multis
 	moves                 moves
-	copies                *copies
 	later                 later
 
 	vanished      map[string]bool       // the paths that were deleted in a gap
@@ -132,35 +131,9 @@ func (s *search) from(ctx context.Context, m past.Moment) error {
 			}
 			return
 		}
-		isOwn := s.moves.makers[c.Path] == c.Session && s.active[c.Session]
 		s.visit(c, z, place(c.Point))
-		if s.findsCopies() {
-			s.visitContent(c, z, isOwn)
-		}
 	})
 	return cmp.Or(err, ambiguous)
-}
-
-// findsCopies is false for FindWithACLs, where a match would confirm a guess of a hidden value.
-func (s *search) findsCopies() bool { return s.kinds.Creates && s.onACL == nil }
-
-func (s *search) noteTree(v tree.View) {
-	s.moves.findEphemerals(v)
-	if s.findsCopies() {
-		clear(s.copies.originals)
-		s.copies.load(v, v.Find("/"))
-	}
-}
-
-// visitContent follows visit. isOwn says that a chosen author changes a znode that it has made outside the subtree.
-func (s *search) visitContent(c past.Change, z *znode, isOwn bool) {
-	switch r := s.records[c.Path]; {
-	case r == nil || z == nil || !r.isCreation(z):
-		isSelected := r != nil && r.removedBy == chosen // see keepMoved
-		s.copies.noteOriginal(c, isSelected || isOwn || byServer(c))
-	case c.Op == change.Create, c.Op == change.SetData && len(z.data) == 0:
-		s.copies.noteCopy(c, r)
-	}
 }
 
 // noteUnreadDeletions passes on the deletions up to a zxid that no snapshot shows, because they follow a recreation.
@@ -179,13 +152,15 @@ func byServer(c past.Change) bool {
 }
 
 func (s *search) visit(c past.Change, z *znode, inRange bool) {
-	if z == nil || !tree.Contains(s.root, c.Path) {
-		if path.Base(c.Path) != subtree.ScratchName {
-			s.multis.note(&s.multis.outside, c.Zxid)
-			if s.kinds.Creates {
-				s.moves.noteOutside(c, s.root, inRange)
-			}
-		}
+	if z == nil && path.Base(c.Path) == subtree.ScratchName {
+		return
+	}
+	inside := z != nil && tree.Contains(s.root, c.Path)
+	if s.kinds.Creates {
+		s.moves.note(c, s.root, inside, inRange)
+	}
+	if !inside {
+		s.multis.note(&s.multis.outside, c.Zxid)
 		return
 	}
 	by := other

@@ -41,7 +41,6 @@ type Target struct {
 	files      *past.Files
 
 	moves  moves
-	copies *copies
 	later  later
 	owners map[int64]proto.Zxid // see replay
 	active map[int64]bool       // likewise
@@ -105,7 +104,7 @@ func Find(ctx context.Context, files *past.Files, q past.Query, kinds Kinds) (*T
 }
 
 // FindWithACLs is like Find, and calls noteACL with each ACL that a persistent znode above, at or below
-// q.Path has had since q.Since. It serves callers that may not read all znodes: see search.findsCopies.
+// q.Path has had since q.Since.
 func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Kinds,
 	noteACL func(path string, acl []zk.ACL)) (*Target, error) {
 	choice, err := newChoice(ctx, files, q.Who)
@@ -114,10 +113,11 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	}
 	s := &search{replay: newReplay(files, q.Path), query: q, kinds: kinds, choice: choice, changes: tallies{},
 		records: map[string]*record{}, unrequested: unrequested{}, vanished: map[string]bool{},
-		deletedUnread: map[string]proto.Zxid{}, moves: newMoves(), copies: newCopies(q.Path), later: newLater()}
-	s.system, s.onACL, s.wantsAll = kinds.ACLs, noteACL, kinds.Creates
+		deletedUnread: map[string]proto.Zxid{}, moves: newMoves(), later: newLater()}
+	s.system, s.onACL = kinds.ACLs, noteACL
 	if kinds.Creates {
-		s.onBegin = s.noteTree
+		s.onBegin = s.moves.findEphemerals
+		s.alsoWants = func(g change.Glimpse) bool { return s.moves.needs(g) || !q.Until.IsLatest() }
 	}
 	if err := s.read(ctx); err != nil {
 		return nil, err
@@ -127,8 +127,7 @@ func FindWithACLs(ctx context.Context, files *past.Files, q past.Query, kinds Ki
 	t := s.newTarget(s.records, kinds)
 	t.from, t.to, t.since, t.until = s.first, s.last, s.rangeFirst, s.rangeLast
 	t.changes, t.gaps, t.unmatched = s.changes, append(s.gaps, choice.gaps()...), choice.unmatched(q.Path)
-	t.moves, t.copies, t.later, t.owners, t.active = s.moves, s.copies, s.later, s.owners, s.active
-	t.copies.originals = nil // the plan needs that memory
+	t.moves, t.later, t.owners, t.active = s.moves, s.later, s.owners, s.active
 	t.notes, t.publicNotes = s.notes(ctx)
 	for key := range s.lost {
 		if kinds.deletions() && s.bereft[key.session] && s.znodes[key.path] == nil {
