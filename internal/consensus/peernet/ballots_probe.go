@@ -119,6 +119,12 @@ func (b *Ballots) beginTrial(ctx context.Context, c net.Conn, host string) error
 		}
 		return exchangeMarks(o)
 	})
+	switch { // a peer that stalls or stops says nothing about credentials
+	case isTimeout(err):
+		return os.ErrDeadlineExceeded
+	case isHangUp(err):
+		return errEnded
+	}
 	return err
 }
 
@@ -153,7 +159,13 @@ func (b *Ballots) answerTrial(o *opening) error {
 		writeToken(o, saslFailure, nil) // a peer without SASL would see only the end of the connection
 		return err
 	}
-	if _, err := o.Read(make([]byte, 1)); err != nil { // the second mark
+	second := make([]byte, 1)
+	if _, err := o.Read(second); err != nil {
+		return errOnlyAsked
+	}
+	if second[0] != trialMark { // the peer begins SASL, which is off here
+		writeToken(o, saslFailure, nil)
+		io.Copy(io.Discard, o) // closing with unread bytes would reset the connection
 		return errOnlyAsked
 	}
 	b.mu.Lock()

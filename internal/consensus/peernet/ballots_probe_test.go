@@ -5,7 +5,10 @@ package peernet
 import (
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
+	"syscall"
 	"testing"
 
 	"paddock/internal/consensus/quorum"
@@ -95,4 +98,59 @@ func TestProbeRepeatsATimeoutOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// resetting is a connection whose reads fail as after a reset.
+type resetting struct{ net.Conn }
+
+func (resetting) Read([]byte) (int, error) { return 0, syscall.ECONNRESET }
+
+func TestOnlyARejectionInATrialIsASASLError(t *testing.T) {
+	const closed = "the connection was closed"
+	for name, tt := range map[string]struct {
+		respond func(net.Conn)
+		resets  bool
+		want    string
+	}{
+		"it rejects": {respond: func(c net.Conn) { writeToken(c, saslFailure, nil) }, want: "SASL fails"},
+		"it stalls":  {respond: func(net.Conn) {}, want: "connections to it time out"},
+		"it stops":   {respond: func(c net.Conn) { c.Close() }, want: closed},
+		"it resets":  {respond: func(net.Conn) {}, resets: true, want: closed},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			r := newBallotRig(t, newDirectory(), 1, func(o *BallotOptions) { o.SASL = digest("right", true) })
+			c, peer := net.Pipe()
+			if tt.resets {
+				c = resetting{c}
+			}
+			go func() {
+				io.ReadFull(peer, make([]byte, 1))
+				readToken(peer)
+				tt.respond(peer)
+			}()
+			err := r.beginTrial(t.Context(), c, "")
+			rejects := tt.want == "SASL fails"
+			if Summary(err) != tt.want || IsSASLError(err) != rejects || IsSecurityError(err) != rejects {
+				t.Errorf("got %v, want %q", err, tt.want)
+			}
+		})
+	}
+}
+
+func TestTrialWithAPeerWithoutSASL(t *testing.T) {
+	testnet.Bubble(t, func(t *testing.T) {
+		dir := newDirectory()
+		r := newBallotRig(t, dir, 1, func(o *BallotOptions) { o.SASL = digest("right", true) })
+		plain := newBallotRig(t, dir, 2, func(o *BallotOptions) {
+			o.Token = 22
+			o.Trial = func([]quorum.Addr) func() { return func() {} }
+		})
+		c, err := r.probePort(t.Context(), hostPorts(plain.opt.Own, electionPort), Identity{2, 22})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := r.beginTrial(t.Context(), c, ""); !IsSASLError(err) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
