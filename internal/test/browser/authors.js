@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { config, put } from './fixture.js';
-import { eventually, freePort, out, session, startConsole } from './servers.js';
+import { eventually, freePort, out, session, shell, startConsole } from './servers.js';
 
 /** @import { Tab } from './browser.js' */
 
@@ -88,6 +88,19 @@ export const tests = {
     await tab.glance('undo-overwrite');
     await tab.confirm('Restore');
     assert.deepEqual([String(await cli('get', '/ledger/a')).trim(), String(await cli('get', '/ledger/b')).trim()], ['100', '0']);
+  },
+
+  async 'Undo of a create names a possible move'(tab, { address, cli }) {
+    tab.expectFailure(409);
+    await put(address, { '/shelf/old': 'precious' });
+    await shell(address, [], 'create /shelf/new precious\ndelete /shelf/old\n');
+    await undoRow(tab, '/shelf/new', 0, 1);
+    await tab.shows(tab.dialog, 'If that was a move');
+    await tab.press('Preview anyway');
+    await tab.shows(tab.dialog, 'only copy of a moved one');
+    assert.doesNotMatch(await tab.dialog.innerText(), /Later changes/);
+    await tab.confirm('Revert');
+    assert.equal(String(await cli('ls', '/shelf')).trim(), '[]');
   },
 
   async 'changes can be undone one after the other, the last first'(tab, { address, cli }) {

@@ -926,7 +926,7 @@ paths:
       description: |
         If it ends a recursive deletion, the earlier transactions of that deletion are reverted too. If they took over a second,
         they may also be an application's finished work, so the call fails with 409 Ambiguous unless it has `earlier`.
-        It reverts everything except ephemeral znodes, or nothing: 409 Differs if later changes conflict, and otherwise 409 Refused.
+        It reverts everything except ephemeral znodes, or nothing: 409 Differs if later changes conflict, 409 Moved if it may delete the only copy of a moved znode, and otherwise 409 Refused.
       parameters: [{ $ref: "#/components/parameters/ensemble" }]
       requestBody:
         required: true
@@ -938,7 +938,7 @@ paths:
               properties:
                 path: { type: string, description: Any znode that it has changed. }
                 earlier: { type: boolean, description: "Whether to include the session's preceding deletions in the subtree, back to a pause of a minute." }
-                overwrite: { type: boolean, description: Discard the later changes of its znodes. }
+                overwrite: { type: boolean, description: "Discard the later changes of its znodes, and delete any that may have been moved." }
                 zxid: { type: string }
                 dryRun: { type: boolean }
                 fingerprint: { $ref: "#/components/schemas/Fingerprint" }

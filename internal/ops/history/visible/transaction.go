@@ -83,11 +83,12 @@ func (r *Reader) Transaction(ctx context.Context, at string, z proto.Zxid,
 // The errors of UndoAll.
 var (
 	ErrConflict   = errors.New("later changes conflict with this undo, so nothing was written")
+	ErrMoved      = errors.New("this undo could lose a moved znode, so nothing was written")
 	ErrOnlyInPart = errors.New("the transaction cannot be reverted as a whole, so nothing was written")
 )
 
 // UndoAll plans to revert all that Transaction has returned, except ephemeral znodes, or fails.
-// After ErrConflict, overwrite can discard the later changes.
+// After ErrConflict, overwrite can discard the later changes. After ErrMoved, it deletes the znode anyway.
 func (r *Reader) UndoAll(ctx context.Context, q past.Query, kinds undo.Kinds, overwrite bool) (*undo.Plan, error) {
 	opt := undo.Options{Merge: true, Later: undo.JudgeByPresent}
 	if overwrite {
@@ -101,19 +102,22 @@ func (r *Reader) UndoAll(ctx context.Context, q past.Query, kinds undo.Kinds, ov
 		return nil, fmt.Errorf("%w: %s", ErrOnlyInPart, r.unreachable)
 	}
 	left := plan.Left()
-	i := slices.IndexFunc(left, func(l undo.Left) bool {
-		return l.Reason != undo.Merged && l.Reason != undo.LostEphemeral
+	left = slices.DeleteFunc(left, func(l undo.Left) bool {
+		return l.Reason == undo.Merged || l.Reason == undo.LostEphemeral
 	})
-	if i < 0 {
+	if len(left) == 0 {
 		return plan, nil
 	}
 	if overwrite {
-		return nil, fmt.Errorf("%w: %s: %s", ErrOnlyInPart, left[i].Path, left[i].Why())
+		return nil, fmt.Errorf("%w: %s: %s", ErrOnlyInPart, left[0].Path, left[0].Why())
 	}
 	if _, err := r.UndoAll(ctx, q, kinds, true); err != nil { // so overwrite would not help
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: %s: %s", ErrConflict, left[i].Path, left[i].Why())
+	if i := slices.IndexFunc(left, func(l undo.Left) bool { return l.Reason != undo.Moved }); i >= 0 {
+		return nil, fmt.Errorf("%w: %s: %s", ErrConflict, left[i].Path, left[i].Why())
+	}
+	return nil, fmt.Errorf("%w: %s: %s", ErrMoved, left[0].Path, left[0].Why())
 }
 
 // noteEphemerals warns of the ephemeral znodes that transaction z has created, because Undo deletes none.

@@ -104,6 +104,8 @@ func explain(err error) error {
 		return as(http.StatusNotFound, "NothingDeleted", "")
 	case errors.Is(err, visible.ErrConflict):
 		return as(http.StatusConflict, "Differs", "To discard those later changes, set overwrite.")
+	case errors.Is(err, visible.ErrMoved):
+		return as(http.StatusConflict, "Moved", "To delete it anyway, set overwrite.")
 	case errors.Is(err, visible.ErrOnlyInPart):
 		return as(http.StatusConflict, "Refused", "Undo any later changes first, or revert a part with Undo deletions.")
 	case errors.Is(err, undo.ErrChangedAgain):

@@ -99,16 +99,18 @@ export function undoTransaction(transaction, changes, reload) {
   /**
    * @param {{earlier?: boolean, overwrite?: boolean}} choices
    * @param {AbortSignal} open
+   * @param {boolean} [moved] Whether overwrite answers a possible move, and not a later change.
    * @returns {Promise<Step>}
    */
-  async function preview(choices, open) {
+  async function preview(choices, open, moved) {
+    const discards = choices.overwrite && !moved;
     try {
       return await planStep({
-        label: deletesSubtree || choices.overwrite ? 'Restore' : 'Revert',
+        label: deletesSubtree || discards ? 'Restore' : 'Revert',
         scope: [
           ['Transaction', zxid], ['Time', dateTime(time)], ['Made by', nameOf(transaction) || `session ${session}`],
           ['Earlier deletions', choices.earlier !== undefined && (choices.earlier ? 'included' : 'not restored')],
-          ['Later changes', choices.overwrite && 'discarded'],
+          ['Later changes', discards && 'discarded'],
         ],
         send: (mode, signal) => call('post', '/api/v1/history/undo-transaction', { body: { path, zxid, ...choices, ...mode }, signal }),
         done,
@@ -116,6 +118,7 @@ export function undoTransaction(transaction, changes, reload) {
     } catch (error) {
       if (hasCode(error, 'Ambiguous')) return earlierStep((earlier, signal) => preview({ ...choices, earlier }, signal));
       if (hasCode(error, 'Differs')) return conflictStep((signal) => preview({ ...choices, overwrite: true }, signal));
+      if (hasCode(error, 'Moved')) return movedStep((signal) => preview({ ...choices, overwrite: true }, signal, true));
       throw error;
     }
   }
@@ -131,6 +134,14 @@ function conflictStep(previewRollback) {
       h('p', {}, 'You can edit the znodes, or roll back all that the transaction changed, which also discards their later changes.'),
     ],
     action: { label: 'Preview rollback', run: previewRollback },
+  };
+}
+
+/** @param {(open: AbortSignal) => Promise<Step>} previewAnyway */
+function movedStep(previewAnyway) {
+  return {
+    content: notice('warning', 'The same session also deleted an older znode. If that was a move, this undo deletes the only copy. Nothing was written.'),
+    action: { label: 'Preview anyway', run: previewAnyway },
   };
 }
 
