@@ -295,6 +295,7 @@ func TestLaterDeletionsWithinThePathThatAreNoMove(t *testing.T) {
 	m.do(m.author, lock("/app/lock"), put("/app/marker", ""), put("/app/c", "good"))
 	until := m.author.LastZxid().String()
 	m.do(m.author, put("/app/later", ""), drop("/app/later"), drop("/app/marker"), drop("/app/lock"))
+	m.do(m.author, drop("/app/b"), put("/app/b", "good"))
 	m.do(m.other, drop("/app/a"))
 	m.undo("/app --creates --session AUTHOR --until "+until, 0)
 	m.expect("/app=good /app/b=good")

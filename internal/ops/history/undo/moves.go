@@ -18,6 +18,7 @@ type moves struct {
 	by      map[int64]move
 	makers  map[string]int64 // for a znode, the session that loses nothing by deleting it
 	movedOn map[int64]bool   // sessions that have begun other work since the range, so no move of theirs is cut off
+	cutOff  map[*znode]int64 // who deleted each znode of the subtree after the range; see noteCutOff
 }
 
 // A move is the smallest selection that has both halves.
@@ -30,7 +31,8 @@ type move struct {
 const anySession = 0
 
 func newMoves() moves {
-	return moves{by: map[int64]move{}, makers: map[string]int64{}, movedOn: map[int64]bool{}}
+	return moves{by: map[int64]move{}, makers: map[string]int64{}, movedOn: map[int64]bool{},
+		cutOff: map[*znode]int64{}}
 }
 
 func (m moves) findEphemerals(v tree.View) {
@@ -48,19 +50,17 @@ func (m moves) needs(g change.Glimpse) bool {
 	return known || g.Op == change.Create || g.Op == change.Delete
 }
 
-// note takes a change in the range or after it. inside says that it is in the subtree at root.
-func (m moves) note(c past.Change, root string, inside, inRange bool) {
+// note takes a change in the range or after it, and reports whether it is a deletion that may end a move.
+// inside says that it is in the subtree.
+func (m moves) note(c past.Change, inside, inRange bool) bool {
 	maker, known := m.makers[c.Path]
 	isOwn := known && (maker == anySession || maker == c.Session)
 	if !isOwn || c.Op == change.Delete {
 		delete(m.makers, c.Path)
 	}
 	switch {
-	case c.Op == change.Delete && inside && inRange: // see keepMoved
 	case c.Op == change.Delete:
-		if !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session]) {
-			m.widen(c, root)
-		}
+		return !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session])
 	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
 		m.makers[c.Path] = anySession
 	case !inRange && !inside: // a write inside may be the rest of the copy
@@ -68,12 +68,23 @@ func (m moves) note(c past.Change, root string, inside, inRange bool) {
 	case c.Op == change.Create:
 		m.makers[c.Path] = c.Session
 	}
+	return false
 }
 
-func (m moves) widen(deletion past.Change, root string) {
-	common := cmp.Or(m.by[deletion.Session].root, root)
-	for !tree.Contains(common, deletion.Path) {
+// noteCutOff takes the subtree at the end of the files. A deleted znode that is back with its value is not lost.
+func (m moves) noteCutOff(root string, znodes map[string]*znode) {
+	for z, session := range m.cutOff {
+		if now := znodes[z.path]; now == nil || !sameValue(now, z) {
+			m.widen(session, root, z.path, z.ended)
+		}
+	}
+	clear(m.cutOff)
+}
+
+func (m moves) widen(session int64, root, deleted string, at proto.Zxid) {
+	common := cmp.Or(m.by[session].root, root)
+	for !tree.Contains(common, deleted) {
 		common = path.Dir(common)
 	}
-	m.by[deletion.Session] = move{common, deletion.Zxid}
+	m.by[session] = move{common, max(m.by[session].until, at)}
 }

@@ -258,11 +258,21 @@ func (o *oracle) decide(paths []string) {
 	}
 }
 
-// isCutOff reports whether the session that created a znode deleted one after the range that was not only its own.
+// isCutOff reports whether the session that created a znode deleted one after the range that was not only its own,
+// and whose value is not back at the end of the files.
 func (o *oracle) isCutOff(id int) bool {
 	creator := o.events[id-1].session
+	last := map[string]*state{}
+	for _, e := range o.events {
+		if e.unseen != afterTheFiles {
+			last[e.path] = e.after
+		}
+	}
 	return slices.ContainsFunc(o.events[o.afterRange:], func(e event) bool {
 		if !e.deletes() || e.session != creator || e.unseen != 0 || e.before.life == ephemeralZnode {
+			return false
+		}
+		if z := last[e.path]; z != nil && z.parts[valueAspect] == e.before.parts[valueAspect] {
 			return false
 		}
 		return slices.ContainsFunc(o.events[:e.n], func(earlier event) bool {

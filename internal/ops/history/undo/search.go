@@ -50,6 +50,7 @@ func (s *search) read(ctx context.Context) error {
 		err = s.inRanges(ctx, err)
 	}
 	s.noteUnreadDeletions(storage.Latest)
+	s.moves.noteCutOff(s.root, s.znodes)
 	return err
 }
 
@@ -156,8 +157,12 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 		return
 	}
 	inside := z != nil && tree.Contains(s.root, c.Path)
-	if s.kinds.Creates {
-		s.moves.note(c, s.root, inside, inRange)
+	if s.kinds.Creates && s.moves.note(c, inside, inRange) {
+		if !inside {
+			s.moves.widen(c.Session, s.root, c.Path, c.Zxid)
+		} else if !inRange && s.active[c.Session] { // keepMoved judges those in the range
+			s.moves.cutOff[z] = c.Session
+		}
 	}
 	if !inside {
 		s.multis.note(&s.multis.outside, c.Zxid)
