@@ -12,12 +12,13 @@ import (
 	"paddock/proto"
 )
 
-// moves finds the sessions that deleted a znode outside the subtree. What they created in it may be the other half
-// of a move, which can take several transactions and need not keep any name.
+// moves finds the sessions that deleted a znode outside the subtree, or after the range. Their selected creates may be
+// the other half of a move, which can take several transactions and need not keep any name.
 type moves struct {
 	by      map[int64]move
-	makers  map[string]int64 // for a znode outside, the session that loses nothing by deleting it
+	makers  map[string]int64 // for a znode, the session that loses nothing by deleting it
 	movedOn map[int64]bool   // sessions that have begun other work since the range, so no move of theirs is cut off
+	cutOff  map[*znode]int64 // who deleted each znode of the subtree after the range; see noteCutOff
 }
 
 // A move is the smallest selection that has both halves.
@@ -26,19 +27,12 @@ type move struct {
 	until proto.Zxid
 }
 
-// with returns the smallest selection that has both.
-func (m move) with(other move) move {
-	for !tree.Contains(m.root, other.root) {
-		m.root = path.Dir(m.root)
-	}
-	return move{m.root, max(m.until, other.until)}
-}
-
 // anySession is the maker of an ephemeral znode.
 const anySession = 0
 
 func newMoves() moves {
-	return moves{by: map[int64]move{}, makers: map[string]int64{}, movedOn: map[int64]bool{}}
+	return moves{by: map[int64]move{}, makers: map[string]int64{}, movedOn: map[int64]bool{},
+		cutOff: map[*znode]int64{}}
 }
 
 func (m moves) findEphemerals(v tree.View) {
@@ -50,8 +44,15 @@ func (m moves) findEphemerals(v tree.View) {
 	}
 }
 
-// noteOutside takes a change outside root, in the range or after it.
-func (m moves) noteOutside(c past.Change, root string, inRange bool) {
+// needs reports whether note would do anything with a change in the range.
+func (m moves) needs(g change.Glimpse) bool {
+	_, known := m.makers[g.Path]
+	return known || g.Op == change.Create || g.Op == change.Delete
+}
+
+// note takes a change in the range or after it, and reports whether it is a deletion that may end a move.
+// inside says that it is in the subtree.
+func (m moves) note(c past.Change, inside, inRange bool) bool {
 	maker, known := m.makers[c.Path]
 	isOwn := known && (maker == anySession || maker == c.Session)
 	if !isOwn || c.Op == change.Delete {
@@ -59,14 +60,31 @@ func (m moves) noteOutside(c past.Change, root string, inRange bool) {
 	}
 	switch {
 	case c.Op == change.Delete:
-		if !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session]) {
-			m.by[c.Session] = cmp.Or(m.by[c.Session], move{root: root}).with(move{c.Path, c.Zxid})
-		}
+		return !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session])
 	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
 		m.makers[c.Path] = anySession
-	case !inRange:
+	case !inRange && !inside: // a write inside may be the rest of the copy
 		m.movedOn[c.Session] = true
 	case c.Op == change.Create:
 		m.makers[c.Path] = c.Session
 	}
+	return false
+}
+
+// noteCutOff takes the subtree at the end of the files. A deleted znode that is back with its value is not lost.
+func (m moves) noteCutOff(root string, znodes map[string]*znode) {
+	for z, session := range m.cutOff {
+		if now := znodes[z.path]; now == nil || !sameValue(now, z) {
+			m.widen(session, root, z.path, z.ended)
+		}
+	}
+	clear(m.cutOff)
+}
+
+func (m moves) widen(session int64, root, deleted string, at proto.Zxid) {
+	common := cmp.Or(m.by[session].root, root)
+	for !tree.Contains(common, deleted) {
+		common = path.Dir(common)
+	}
+	m.by[session] = move{common, max(m.by[session].until, at)}
 }
