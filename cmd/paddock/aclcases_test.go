@@ -166,6 +166,9 @@ func drawCase(seed, index uint64) *aclCase {
 	if d.oneIn(5) {
 		d.limitSession(c)
 	}
+	if c.logins != nil && d.oneIn(3) {
+		c.logins = append(c.logins, shared)
+	}
 	if c.readsHistory() {
 		d.drawPast(c)
 	} else {

@@ -23,10 +23,11 @@ const (
 	ann
 	bob
 	cat
+	shared // a second login of some sessions, like a certificate of all clients; no drawn ACL names it
 	superuser
 )
 
-var principalNames = [...]string{"anyone", "ann", "bob", "cat", "super"}
+var principalNames = [...]string{"anyone", "ann", "bob", "cat", "shared", "super"}
 
 func (p principal) String() string { return principalNames[p] }
 
@@ -146,7 +147,8 @@ func (r *modelRun) written() []string {
 
 // check returns the first violation of the invariants that concern a single run.
 func (r *modelRun) check() error {
-	checks := []func() error{r.checkAtomic, r.checkPublication, r.checkInvention, r.checkHandOver, r.checkOrder}
+	checks := []func() error{r.checkAtomic, r.checkPublication, r.checkInvention, r.checkHandOver, r.checkOrder,
+		r.checkWriters}
 	for _, check := range checks {
 		if err := check(); err != nil {
 			return err
@@ -350,11 +352,38 @@ func (r *modelRun) checkOrder() error {
 			isFinal := r.end().has(p) && r.end()[p].value == value
 			for who := anyone; who < superuser; who++ {
 				switch {
-				case value == "", slices.Contains(r.logins, who), !state.mayRead(r.list, p, who):
+				case value == "", r.isExempt(who), !state.mayRead(r.list, p, who):
 				case isOld && (r.readsHistory() || r.start().mayRead(r.list, p, who)):
 				case isFinal && r.end().mayRead(r.list, p, who):
 				default:
 					return fmt.Errorf("order: only after transaction %d, %v may read %s of %s", i, who, value, p)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// isExempt reports whether who is a login with which the session may keep access until the end.
+func (r *modelRun) isExempt(who principal) bool {
+	return who != shared && slices.Contains(r.logins, who)
+}
+
+// checkWriters is checkOrder for the other permissions. It also holds the session's logins to the ACLs of an existing
+// znode.
+func (r *modelRun) checkWriters() error {
+	for i, state := range r.states {
+		for _, p := range state.below("/") {
+			for who := anyone; who < superuser; who++ {
+				gained := state.may(r.list, p, who) &^ (r.start().may(r.list, p, who) | r.end().may(r.list, p, who))
+				if gained &^= readOnly; r.isExempt(who) {
+					gained = 0
+				}
+				if r.start().has(p) {
+					gained |= state[p].acl.allow(who) &^ (r.start()[p].acl.allow(who) | r.end()[p].acl.allow(who))
+				}
+				if gained != 0 {
+					return fmt.Errorf("order: only after transaction %d, %v has %v on %s", i, who, grants{gained}, p)
 				}
 			}
 		}

@@ -95,11 +95,12 @@ type stage struct {
 	undoneZxid   proto.Zxid
 	tree         modelTree // as of the transaction last
 	last         proto.Zxid
-	fingerprint  string // of the console's last preview
+	madeUp       map[string]zk.ACL // an entry that a znode of tree may have only during a run
+	fingerprint  string            // of the console's last preview
 }
 
 func newStage(t *testing.T, c *aclCase, output *os.File) *stage {
-	s := &stage{aclCase: c, t: t, output: output, dial: testnet.Dialer(t)}
+	s := &stage{aclCase: c, t: t, output: output, dial: testnet.Dialer(t), madeUp: map[string]zk.ACL{}}
 	s.server = servertest.Start(t, servertest.Options{OnDisk: c.readsHistory(), Settings: map[string]string{
 		"acl.subtrees": strings.Join(c.list, ","), "4lw.commands.whitelist": "srvr", "forceSync": "no",
 		"preAllocSize": "0", "DigestAuthenticationProvider.superDigest": superuser.entry(0).ID,
@@ -150,14 +151,19 @@ func (g grants) entries() (list []zk.ACL) {
 	return list
 }
 
-func (s *stage) grantsOf(list []zk.ACL) (g grants) {
+// grantsOf skips the entries that admit nobody, and notes them in s.madeUp.
+func (s *stage) grantsOf(at string, list []zk.ACL) (g grants) {
+	delete(s.madeUp, at)
 	for _, e := range list {
 		name, _, _ := strings.Cut(e.ID, ":")
-		who := slices.Index(principalNames[:], name)
-		if who < 0 || principal(who).entry(e.Perms) != e {
+		switch who := slices.Index(principalNames[:], name); {
+		case who >= 0 && principal(who).entry(e.Perms) == e:
+			g[who] |= e.Perms
+		case e.Perms == 0, e.Scheme == "digest" && slices.Contains(s.logins, principal(who)): // another algorithm
+			s.madeUp[at] = e
+		default:
 			s.t.Fatalf("%v\nthe tool has made up the ACL entry %v", s.aclCase, e)
 		}
-		g[who] |= e.Perms
 	}
 	return g
 }
@@ -334,6 +340,7 @@ func (s *stage) run(how attempt) *modelRun {
 		r.status, r.output = s.runShell(how)
 	}
 	r.states = s.readLog()
+	s.require(r, len(s.madeUp) == 0, fmt.Sprint("no invention: these entries stay: ", s.madeUp))
 	if err := r.check(); err != nil {
 		s.require(r, false, err.Error())
 	}
@@ -478,11 +485,11 @@ func (s *stage) readLog() []modelTree {
 func (s *stage) apply(t modelTree, txn jute.Record) (writes bool) {
 	switch txn := txn.(type) {
 	case *proto.CreateTxn:
-		t[txn.Path] = modelZnode{string(txn.Data), s.grantsOf(txn.ACL)}
+		t[txn.Path] = modelZnode{string(txn.Data), s.grantsOf(txn.Path, txn.ACL)}
 	case *proto.SetDataTxn:
 		t[txn.Path] = modelZnode{string(txn.Data), t[txn.Path].acl}
 	case *proto.SetACLTxn:
-		t[txn.Path] = modelZnode{t[txn.Path].value, s.grantsOf(txn.ACL)}
+		t[txn.Path] = modelZnode{t[txn.Path].value, s.grantsOf(txn.Path, txn.ACL)}
 	case *proto.DeleteTxn:
 		delete(t, txn.Path)
 	case *proto.MultiTxn:

@@ -61,10 +61,10 @@ func (p *Plan) guardCounter(ctx context.Context, w *subtree.Write) error {
 	case len(p.Rights.Digests) > 0:
 		longest := slices.MaxFunc(acl.DigestHashes(p.key()), func(a, b string) int { return len(a) - len(b) }) // see addKey
 		key := zk.ACL{Perms: zk.PermAll, Scheme: "digest", ID: keyUser + longest}
-		w.BeginWith(append(noCreate(w.ACL), key), zk.PermAll&^zk.PermCreate)
+		p.BeginWith(w, append(noCreate(w.ACL), key), zk.PermAll&^zk.PermCreate)
 		w.Probe = true
 	case p.opt.ClientsStopped || !p.othersMayCreate(w.ACL):
-		w.BeginWith(noCreate(w.ACL), zk.PermAll)
+		p.BeginWith(w, noCreate(w.ACL), zk.PermAll)
 	default:
 		return refuse(" that they do not share", ", or --clients-stopped")
 	}
@@ -120,19 +120,14 @@ func extends(list, base []zk.ACL) bool {
 	return len(list) > len(base) && slices.Equal(list[:len(base)], base)
 }
 
-// unfinished reports whether have is what an earlier run made of want for the time of its writes: want, perhaps
-// without the permission to create or without some readers, and then entries for the session.
+// unfinished reports whether have is what an earlier run made of want for the time of its writes.
 func (p *Plan) unfinished(want, have []zk.ACL) bool {
-	sameButRead := func(w, h zk.ACL) bool {
-		w.Perms &^= zk.PermRead &^ h.Perms
-		return w == h
+	if p.Rights.IsInterim(slices.DeleteFunc(slices.Clone(have), isKey), want) {
+		return true
 	}
-	foreign := func(a zk.ACL) bool {
-		return a != p.Rights.AddressEntry() && (a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a))
+	if !extends(have, want) { // releases up to 0.13.0 left no mark
+		want = noCreate(want)
 	}
-	begins := func(base []zk.ACL) bool {
-		return len(have) > len(base) && slices.EqualFunc(base, have[:len(base)], sameButRead) &&
-			!slices.ContainsFunc(have[len(base):], foreign)
-	}
-	return begins(want) || begins(noCreate(want))
+	foreign := func(a zk.ACL) bool { return a.Perms|zk.PermCreate != zk.PermAll || !p.Rights.Named(a) && !isKey(a) }
+	return extends(have, want) && !slices.ContainsFunc(have[len(want):], foreign)
 }

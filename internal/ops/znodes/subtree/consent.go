@@ -68,7 +68,7 @@ func (p *Copy) dispute(ctx context.Context, s *slot) []zk.ACL {
 	if s.reason == closedCopy {
 		source = s.acl
 	}
-	if source == nil {
+	if source == nil || p.site.isInterim(ctx, s.found.ACL, source) { // an earlier run had any consent that it needed
 		return nil
 	}
 	existing := s.found.ACL
