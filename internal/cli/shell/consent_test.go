@@ -109,3 +109,34 @@ func TestAFileWithAnUnknownListIsNotGuessedAt(t *testing.T) {
 		try(t, addr, file, asShop+"import - /shop/s", exitOK, "2 created")
 	})
 }
+
+func TestTheFlagResolvesTheMarksOfAFile(t *testing.T) {
+	const (
+		closed = `"acl":[{"scheme":"auth","id":"","perms":"cdrwa"}]`
+		open   = `{"path":"/p/s/db","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}`
+		head   = `{"format":1,"root":"/p/s","listUnknown":true,`
+		marked = head + `"znodes":[{"path":"/p/s",` + closed + `,"listed":true},` + open + `]}`
+		below  = head + `"listedAncestor":{"path":"/p",` + closed + `},"znodes":[` + open + `]}`
+	)
+	for name, tt := range map[string]struct {
+		file, list       string
+		imports, anyones int // the statuses of the import, and of an anonymous get
+	}{
+		"no list":                   {marked, "none", exitOK, exitOK},
+		"no list above":             {below, "none", exitOK, exitOK},
+		"another znode is listed":   {marked, "/q", exitOK, exitOK},
+		"the marked one is listed":  {marked, "/p/*", exitOK, exitFailed},
+		"the ancestor is listed":    {below, "/*", exitOK, exitFailed},
+		"the file lacks that ACL":   {strings.ReplaceAll(below, "/p/s", "/p/q/s"), "/p/q", exitFailed, exitFailed},
+		"the file is from a chroot": {strings.Replace(below, `"/p"`, `"/chroot"`, 1), "/chroot", exitFailed, exitFailed},
+		"no list, from a chroot":    {strings.Replace(below, `"/p"`, `"/chroot"`, 1), "none", exitOK, exitOK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			servertest.Bubble(t, func(t *testing.T) {
+				addr := isolatedShop(t, "/shop", "srvr")
+				try(t, addr, tt.file, asShop+"-acl-subtrees "+tt.list+" import - /archive/s", tt.imports)
+				try(t, addr, "", "get /archive/s/db", tt.anyones)
+			})
+		})
+	}
+}
