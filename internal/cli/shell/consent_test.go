@@ -140,3 +140,13 @@ func TestTheFlagResolvesTheMarksOfAFile(t *testing.T) {
 		})
 	}
 }
+
+func TestADryRunFindsAnInvalidACL(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t, zktest.WithSetting("DigestAuthenticationProvider.enabled", "false")).Addr()
+		try(t, addr, "", "create /a", exitOK)
+		try(t, addr, "", "setAcl -R -n /a world:anyone:cdrwa,foo:bar:r", exitFailed, "does not accept the entry foo:bar")
+		file := exportOf("/b", "/b", `{"scheme":"digest","id":"app:hash","perms":"r"}`)
+		try(t, addr, file, "import -n -", exitFailed, "does not accept the entry digest:app")
+	})
+}

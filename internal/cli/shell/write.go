@@ -221,7 +221,7 @@ func runSetACL(ctx context.Context, s *shell, a *arguments) error {
 	}
 	switch {
 	case a.has('n'):
-		return s.dryRunSetACLs(ctx, a.word(0))
+		return s.dryRunSetACLs(ctx, a.word(0), acl)
 	case a.has('R'):
 		return s.done(a, s.setACLs(ctx, a.word(0), acl, version))
 	}

@@ -27,9 +27,12 @@ type unusual struct {
 func (p *permits) needValid(ctx context.Context, path string, list []zk.ACL) {
 	u := &p.unusual
 	for _, e := range list {
-		if acl.IsOrdinary(e) || e.Scheme == acl.Auth && p.rights.LoggedIn() || slices.Contains(u.entries, e) {
+		testsDigest := e.Scheme == acl.Digest && !p.hasDigest
+		isValid := acl.IsOrdinary(e) && !testsDigest || e.Scheme == acl.Auth && p.rights.LoggedIn()
+		if isValid || slices.Contains(u.entries, e) {
 			continue
 		}
+		p.hasDigest = p.hasDigest || testsDigest
 		if aclSize(u.entries) > maxUnusualBytes && p.confirm(ctx) != nil {
 			return // the caller's confirm returns the error again
 		}
