@@ -30,6 +30,7 @@ type doubtful struct {
 	handedOver Some // existing ones that get a disputed ACL
 	misplaced  Some // new ones below those, with other identities
 	published  Some // new public ones that the source closes in particular
+	unsure     int  // how many of those two an unknown acl.subtrees may protect
 
 	uprooted Some // pruning deletes the path of the source
 	emptied  Some // the children of another target, if pruning deletes all
@@ -42,9 +43,13 @@ func (d *doubtful) concerns() (list []Concern) {
 			list = append(list, Concern{fmt.Sprintf(format, znodes), noACLHelps})
 		}
 	}
+	var remedy string
+	if d.unsure == d.misplaced.Count+d.published.Count {
+		remedy = "; if acl.subtrees protects them, pass its value as --acl-subtrees"
+	}
 	add(d.handedOver, true, "the source's ACLs would replace the identities of %s")
-	add(d.misplaced, true, "%s would get the source's ACLs below a closed znode that has other identities")
-	add(d.published, false, "anyone could read %s, which the source closes (create it with its ACL first)")
+	add(d.misplaced, true, "%s would get the source's ACLs below a closed znode that has other identities"+remedy)
+	add(d.published, false, "anyone could read %s, which the source closes (create it with its ACL first)"+remedy)
 	add(d.uprooted, false, "pruning would delete %s, from which the file was exported "+
 		"(the target is the subtree's new path, not its parent)")
 	add(d.unfilled, false, "pruning would delete %s, where the directory has an empty folder")
@@ -86,6 +91,7 @@ func (p *Copy) dispute(ctx context.Context, s *slot) []zk.ACL {
 
 // noteConcern records s, whose ACL the copy writes, if that needs consent.
 func (p *Copy) noteConcern(ctx context.Context, s *slot) {
+	isUnsure := s.above.target != nil && !p.site.isCertain(ctx, s.above.target)
 	switch {
 	case !s.isNew():
 		if s.disputed != nil {
@@ -95,10 +101,16 @@ func (p *Copy) noteConcern(ctx context.Context, s *slot) {
 	case p.opt.NoACL:
 		if p.publishes(ctx, s) {
 			p.published.Add(s.path)
+			if isUnsure && s.above.target.mayWithhold(nil)&zk.PermRead != 0 {
+				p.unsure++
+			}
 		}
 	case s.disputed == nil, isOpen(s.acl) && p.site.isCertain(ctx, s.above.target):
 	case namesOthers(p.site.withLogins(ctx, s.acl, s.disputed), s.disputed):
 		p.misplaced.Add(s.path)
+		if isUnsure && isOpen(s.acl) {
+			p.unsure++
+		}
 	}
 }
 
