@@ -93,9 +93,13 @@ func (r *Rights) IsInterim(have, final []zk.ACL) bool {
 		!slices.ContainsFunc(final, isLost) && !slices.ContainsFunc(have, isForeign)
 }
 
-// isInterim is Rights.IsInterim for a final ACL that may have the scheme auth.
+// isInterim is Rights.IsInterim for an ACL of a source, which may have the scheme auth. A missing or open one chooses
+// nobody, so it has no interim.
 func (s *Site) isInterim(ctx context.Context, have, final []zk.ACL) bool {
-	return slices.Contains(have, interimMark) && s.identity(ctx).IsInterim(have, s.withLogins(ctx, final, have))
+	if final == nil || isOpen(final) || !slices.Contains(have, interimMark) {
+		return false
+	}
+	return s.identity(ctx).IsInterim(have, s.withLogins(ctx, final, have))
 }
 
 // earlyACLSets returns how many of the setACLs of w come before all data.

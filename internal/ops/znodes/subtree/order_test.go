@@ -126,7 +126,8 @@ func TestRepeatOfAStoppedCopy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testnet.Bubble(t, func(t *testing.T) {
-				server := zktest.Start(t, zktest.WithSetting("DigestAuthenticationProvider.superDigest", aclOf("root:")[0].ID))
+				super := zktest.WithSetting("DigestAuthenticationProvider.superDigest", aclOf("root:")[0].ID)
+				server := zktest.Start(t, super)
 				c, root := server.Connect(), server.Connect()
 				must(t, root.AddAuth(t.Context(), acl.Digest, []byte("root:pw")))
 				_, err := c.Multi(t.Context(), zk.CreateOp("/a", []byte("old"), aclOf(tt.old), 0))
