@@ -110,7 +110,7 @@ func TestAFileWithAnUnknownListIsNotGuessedAt(t *testing.T) {
 	})
 }
 
-func TestTheFlagResolvesTheMarksOfAFile(t *testing.T) {
+func TestOnlyNoneResolvesTheMarksOfAFile(t *testing.T) {
 	const (
 		closed = `"acl":[{"scheme":"auth","id":"","perms":"cdrwa"}]`
 		open   = `{"path":"/p/s/db","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}`
@@ -122,14 +122,10 @@ func TestTheFlagResolvesTheMarksOfAFile(t *testing.T) {
 		file, list       string
 		imports, anyones int // the statuses of the import, and of an anonymous get
 	}{
-		"no list":                   {marked, "none", exitOK, exitOK},
-		"no list above":             {below, "none", exitOK, exitOK},
-		"another znode is listed":   {marked, "/q", exitOK, exitOK},
-		"the marked one is listed":  {marked, "/p/*", exitOK, exitFailed},
-		"the ancestor is listed":    {below, "/*", exitOK, exitFailed},
-		"the file lacks that ACL":   {strings.ReplaceAll(below, "/p/s", "/p/q/s"), "/p/q", exitFailed, exitFailed},
-		"the file is from a chroot": {strings.Replace(below, `"/p"`, `"/chroot"`, 1), "/chroot", exitFailed, exitFailed},
-		"no list, from a chroot":    {strings.Replace(below, `"/p"`, `"/chroot"`, 1), "none", exitOK, exitOK},
+		"no list":                    {marked, "none", exitOK, exitOK},
+		"no list above":              {below, "none", exitOK, exitOK},
+		"the list may name a chroot": {marked, "/q", exitFailed, exitFailed},
+		"the ancestor may be listed": {below, "/*", exitFailed, exitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			servertest.Bubble(t, func(t *testing.T) {
