@@ -274,7 +274,7 @@ func TestDirectoryBehindALink(t *testing.T) {
 	wantFiles(t, outside, files{"g": "private"})
 }
 
-func TestDirectoryLinkToAnExcludedFile(t *testing.T) {
+func TestDirectoryExcludedFileBehindALink(t *testing.T) {
 	content := files{"secrets/pw": "s", "app/key": "s", "app/port": "1", "queue/zknode.data": "q", ".vault/pw": "s",
 		"..1/password": "1", "..1/secrets/pw": "s", "db/": ""}
 	for name, tt := range map[string]struct {
