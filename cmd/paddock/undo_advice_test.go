@@ -266,6 +266,16 @@ func TestMoveThatTheRangeCutsOff(t *testing.T) {
 	m.expect(untouched)
 }
 
+func TestMoveThatWritesElsewhereAfterTheRange(t *testing.T) {
+	m := newMistake(t)
+	m.do(m.author, put("/c", "good"))
+	m.do(m.author, put("/d", "good"), drop("/app/a"), drop("/app/b"))
+	m.undo("/c --creates --until "+m.since.String(), 3)
+	m.expect("/app=good /c=good /d=good")
+	m.follow("to revert the move")
+	m.expect(untouched)
+}
+
 func TestMoveWithinThePathThatTheRangeCutsOff(t *testing.T) {
 	m := newMistake(t)
 	m.do(m.author, put("/app/c", "good"), drop("/app/a"))
@@ -316,8 +326,7 @@ func TestOwnLockOrMarkerIsNoMove(t *testing.T) {
 	m.do(m.author, lock("/lock"), put("/marker", ""), put("/app/c", "BAD"), drop("/marker"), drop("/lock"))
 	until := m.author.LastZxid().String()
 	m.do(m.author, change("/app/a", "unrelated"), put("/other", ""))
-	m.do(m.other, put("/job", ""))
-	m.do(m.author, drop("/job"), drop("/other"))
+	m.do(m.author, drop("/other"))
 	m.undo("/app --creates --session AUTHOR --until "+until, 0)
 	m.expect("/app=good /app/a=unrelated /app/b=good")
 }

@@ -15,10 +15,9 @@ import (
 // moves finds the sessions that deleted a znode outside the subtree, or after the range. Their selected creates may be
 // the other half of a move, which can take several transactions and need not keep any name.
 type moves struct {
-	by      map[int64]move
-	makers  map[string]int64 // for a znode, the session that loses nothing by deleting it
-	movedOn map[int64]bool   // sessions that have begun other work since the range, so no move of theirs is cut off
-	cutOff  map[*znode]int64 // who deleted each znode of the subtree after the range; see noteCutOff
+	by     map[int64]move
+	makers map[string]int64 // for a znode, the session that loses nothing by deleting it
+	cutOff map[*znode]int64 // who deleted each znode of the subtree after the range; see noteCutOff
 }
 
 // A move is the smallest selection that has both halves.
@@ -31,8 +30,7 @@ type move struct {
 const anySession = 0
 
 func newMoves() moves {
-	return moves{by: map[int64]move{}, makers: map[string]int64{}, movedOn: map[int64]bool{},
-		cutOff: map[*znode]int64{}}
+	return moves{by: map[int64]move{}, makers: map[string]int64{}, cutOff: map[*znode]int64{}}
 }
 
 func (m moves) findEphemerals(v tree.View) {
@@ -51,8 +49,8 @@ func (m moves) needs(g change.Glimpse) bool {
 }
 
 // note takes a change in the range or after it, and reports whether it is a deletion that may end a move.
-// inside says that it is in the subtree.
-func (m moves) note(c past.Change, inside, inRange bool) bool {
+// Other writes of the session in between prove nothing, since they may be the rest of the copy.
+func (m moves) note(c past.Change) bool {
 	maker, known := m.makers[c.Path]
 	isOwn := known && (maker == anySession || maker == c.Session)
 	if !isOwn || c.Op == change.Delete {
@@ -60,11 +58,9 @@ func (m moves) note(c past.Change, inside, inRange bool) bool {
 	}
 	switch {
 	case c.Op == change.Delete:
-		return !isOwn && !byServer(c) && (inRange || !m.movedOn[c.Session])
+		return !isOwn && !byServer(c)
 	case c.Op == change.Create && proto.IsEphemeral(c.Owner):
 		m.makers[c.Path] = anySession
-	case !inRange && !inside: // a write inside may be the rest of the copy
-		m.movedOn[c.Session] = true
 	case c.Op == change.Create:
 		m.makers[c.Path] = c.Session
 	}

@@ -157,7 +157,7 @@ func (s *search) visit(c past.Change, z *znode, inRange bool) {
 		return
 	}
 	inside := z != nil && tree.Contains(s.root, c.Path)
-	if s.kinds.Creates && s.moves.note(c, inside, inRange) {
+	if s.kinds.Creates && s.moves.note(c) {
 		if !inside {
 			s.moves.widen(c.Session, s.root, c.Path, c.Zxid)
 		} else if !inRange && s.active[c.Session] { // keepMoved judges those in the range
