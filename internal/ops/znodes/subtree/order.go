@@ -4,6 +4,8 @@ package subtree
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"paddock/internal/security/acl"
@@ -16,6 +18,18 @@ import (
 
 // interimMark is in every interim ACL, so that a later plan can recognize it. It admits nobody.
 var interimMark = zk.ACL{Scheme: acl.IP, ID: "0.0.0.0"}
+
+// ErrUnfinished means that a copy would keep or spread an interim ACL.
+var ErrUnfinished = errors.New("its ACL would have the temporary entries of a stopped copy or undo: first finish " +
+	"that one, or use setAcl to remove ip:0.0.0.0 and the entry for its login")
+
+// checkFinished returns ErrUnfinished if list, which path has at the end of a plan, is an interim ACL.
+func checkFinished(path string, list []zk.ACL) error {
+	if slices.Contains(list, interimMark) {
+		return fmt.Errorf("%s: %w", path, ErrUnfinished)
+	}
+	return nil
+}
 
 // MustCloseFirst reports whether an identity could otherwise read new data in an existing znode, or use a permission
 // that it loses there on the znodes below.

@@ -166,3 +166,39 @@ func TestRepeatOfAStoppedCopy(t *testing.T) {
 		})
 	}
 }
+
+func TestCopyNeitherKeepsNorSpreadsAnInterimACL(t *testing.T) {
+	interim := append(aclOf("anyone:cdra"), interimMark)
+	for name, tt := range map[string]struct {
+		source []zk.ACL
+		target string
+		policy Policy
+	}{
+		"a parent has it":   {zk.OpenACL, "/stopped/a", Overwrite},
+		"the target stays":  {zk.OpenACL, "/stopped", Keep},
+		"the source has it": {interim, "/a", Overwrite},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testnet.Bubble(t, func(t *testing.T) {
+				c := zktest.Start(t).Connect()
+				_, err := c.Multi(t.Context(), zk.CreateOp("/stopped", nil, interim, 0))
+				must(t, err)
+				d := dumpOf(t, []Znode{{Path: "/source", ACL: tt.source}})
+				_, err = NewCopy(t.Context(), siteOf(t, c), d, tt.target, CopyOptions{Policy: tt.policy}, progress.None)
+				if !errors.Is(err, ErrUnfinished) {
+					t.Errorf("the plan ends with %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestSuperusersCertificateGetsNoTemporaryEntry(t *testing.T) {
+	rights := KnownRights([]string{"root:pw"})
+	certificate := zk.ClientInfo{Scheme: acl.X509, User: "CN=clients"}
+	rights.ids = slices.Insert(rights.ids, 0, certificate, zk.ClientInfo{Scheme: acl.Super})
+	entries := rights.oneLogin(aclOf("app:cdrwa"), zk.PermAll)
+	if client := (Rights{ids: rights.ids[:1]}); client.perms(entries) != 0 {
+		t.Errorf("the entries are %v", entries)
+	}
+}

@@ -121,6 +121,8 @@ func explain(err error) error {
 		return as(http.StatusConflict, "Differs", "Choose to keep or to overwrite existing znodes.")
 	case errors.Is(err, subtree.ErrHiddenACL), errors.Is(err, subtree.ErrNoACLs):
 		return as(http.StatusConflict, "Refused", "Leave the ACLs out.")
+	case errors.Is(err, subtree.ErrUnfinished):
+		return as(http.StatusConflict, "Refused", "")
 	case errors.As(err, new(*subtree.CounterError)):
 		return as(http.StatusConflict, "Refused", "To continue, raise the limit, or choose to drop the sequence "+
 			"counters that cannot be kept. Their numbers may then repeat, which can lose data.")
