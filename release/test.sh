@@ -42,4 +42,4 @@ if [ ! -e "$docker/done" ]; then
 fi
 ../.ci/s3 --fetch
 go mod download -C ..
-go test -count=1 -timeout 30m "$@" .
+go test -count=1 -timeout 1h "$@" .

@@ -38,6 +38,9 @@ func TestQuickStart(t *testing.T) {
 			t.Fatal("the README starts no server")
 		}
 		must(t, s.take(step{text: first[1] + "&", output: "…\n… msg=serving address=127.0.0.1:2181 …\n"}, false))
+		if os.Getenv(installedVariable) != "" { // docker run relays standard output and standard error in any order
+			page = regexp.MustCompile(`(2 created, .*\n)To take this back: .*\n`).ReplaceAllString(page, "…\n${1}…\n")
+		}
 		must(t, s.follow(strings.ReplaceAll(page, "$ go run ./cmd/paddock ", "$ paddock ")))
 		checkAuthor(t, regexp.MustCompile(`http://\S+`).FindString(s.output()))
 	})
