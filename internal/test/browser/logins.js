@@ -78,6 +78,7 @@ export const tests = {
   },
 
   async 'Log out asks about the edits of another tab'(tab) {
+    tab.expectFailure(401); // a poll of this tab can meet the other's logout
     await tab.visit('tree/app/features/gift-cards');
     await tab.press('Edit');
     await tab.field('New value').fill('private');
