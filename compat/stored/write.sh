@@ -172,6 +172,45 @@ write_ended_sessions() {
 	store ended data/version-2
 }
 
+# The shell never closes with xid 0, so these are the frames of a connect, an ephemeral create of /zero and that close.
+write_closed_with_xid_0() {
+	mkdir "$work/closed"
+	cd "$work/closed"
+	serve one --port "${Z#*:}" --data-dir data
+	wait_for serves
+	exec 8<>"/dev/tcp/${Z%:*}/${Z#*:}"
+	printf '0000002C%024d00007530%016d00000010%032d' 0 0 0 | basenc -d --base16 >&8
+	basenc -d --base16 >&8 <<-END
+		00000034000000010000000100000005$(printf /zero | basenc --base16)00000000
+		000000010000001F00000005$(printf world | basenc --base16)00000006$(printf anyone | basenc --base16)00000001
+		0000000800000000FFFFFFF5
+	END
+	cat <&8 >/dev/null
+	stop one
+	store closed data/version-2
+}
+
+# A copy sets its final ACLs last, so the tree just before the first of them is what a killed copy leaves.
+write_interim_acl() {
+	mkdir "$work/interim"
+	cd "$work/interim"
+	serve one --port "${Z#*:}" --data-dir whole
+	wait_for serves
+	cli <<-END
+		create /source data ip:127.0.0.1:ra
+		addauth digest ops:secret
+		setAcl /source ip:127.0.0.1:cra
+		create /source/child data ip:127.0.0.1:ra
+		setAcl /source ip:127.0.0.1:ra
+		cp /source /copy
+	END
+	stop one
+	local zxid
+	zxid=$(paddock history /copy --from whole | grep op=setACL | grep -o 'zxid=0x[0-9a-f]*' | head -n 1)
+	paddock restore --from whole --at "${zxid#*=}^" --to data
+	store interim data/version-2
+}
+
 write_repaired() {
 	mkdir "$work/repaired"
 	cd "$work/repaired"
