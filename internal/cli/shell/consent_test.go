@@ -88,7 +88,17 @@ func TestAListedZnodeAboveTheChrootIsCheckedFirst(t *testing.T) {
 	servertest.Bubble(t, func(t *testing.T) {
 		addr := isolatedShop(t, "/shop", "srvr")
 		try(t, addr, "", asShop+"setAcl /shop auth::crwa", exitOK)
-		try(t, addr, "", asShop+"-server ADDR/shop/db mv -n /password /new", exitFailed, "the ACL of /shop (unreadable)")
+		try(t, addr, "", asShop+"-server ADDR/shop/db mv -n /password /new", exitFailed,
+			"the ACL of /shop above the chroot (unreadable)")
+	})
+}
+
+func TestARefusalNamesAZnodeWithoutTheChroot(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := isolatedShop(t, "/shop", "srvr")
+		try(t, addr, "", asShop+"setAcl /shop/db auth::crwa", exitOK)
+		try(t, addr, "", asShop+"-server ADDR/shop mv -n /db/password /new", exitFailed, "the ACL of /db (")
+		try(t, addr, "", asShop+"-server ADDR/shop/db mv -n /password /new", exitFailed, "the ACL of / (")
 	})
 }
 
