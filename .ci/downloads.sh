@@ -104,13 +104,18 @@ fetch_linters() {
 	cp .ci/linters.txt "$linters/"
 }
 
+# install_tools builds one after another, because simultaneous builds would each compile the standard library.
+install_tools() {
+	if wants staticcheck; then retry in_bulk go install "$staticcheck"; fi
+	if wants compat; then retry in_bulk go install "$apidiff"; fi
+	if wants lint; then retry in_bulk go install "$actionlint"; fi
+}
+
 # fetch downloads from all registries at once, so that no stage of the gate needs the network.
 fetch() {
 	start fetch_modules
-	if wants staticcheck; then GOBIN=$work start retry in_bulk go install "$staticcheck"; fi
-	if wants compat; then GOBIN=$work start retry in_bulk go install "$apidiff"; fi
+	GOBIN=$work start install_tools
 	if wants lint; then start fetch_linters; fi
-	if wants lint; then GOBIN=$work start retry in_bulk go install "$actionlint"; fi
 	if wants scripts browser site; then start retry internal/test/browser/run fetch; fi
 	if wants handover chart browser; then start retry interop/apache/server --fetch; fi
 	await_background
