@@ -75,6 +75,20 @@ func TestANewChrootIsClosedLikeItsParent(t *testing.T) {
 	})
 }
 
+func TestTheChrootItselfIsCheckedFirst(t *testing.T) {
+	servertest.Bubble(t, func(t *testing.T) {
+		addr := zktest.Start(t).Addr()
+		try(t, addr, "create /ro x world:anyone:r\ncreate /app\ncreate /app/a", "", exitOK)
+		const file = `{"format":1,"root":"/","znodes":[
+			{"path":"/","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]}]}`
+		try(t, addr, file, "-server ADDR/ro/new import -n -", exitFailed, "the ACL of /ro above the chroot")
+		for _, flags := range []string{"-n", "-b 1"} {
+			try(t, addr, "", "-server ADDR/app deleteall / "+flags, exitFailed, "Arguments are not valid")
+		}
+		try(t, addr, "", "ls /app", exitOK, "[a]")
+	})
+}
+
 func TestAFailedImportAccountsForRemovedReaders(t *testing.T) {
 	const entry = `{"path":"/app/q","data":"ten bytes!","acl":[{"scheme":"auth","id":"","perms":"cdrwa"}]}`
 	large := `{"path":"/app/%s","data":"` + strings.Repeat("x", 600_000) + `"},`

@@ -66,8 +66,8 @@ var ErrUndeleted = errors.New("some of the subtree could not be deleted")
 // PathsToDelete is like [Paths], but fails unless DeleteAll can delete all of them.
 func PathsToDelete(ctx context.Context, site *Site, root string, line progress.Reporter,
 	skipped func(error)) (*spool.List[string], error) {
-	if slices.Contains([]string{"/", proto.ZookeeperPath, proto.QuotaPath, proto.ConfigPath}, site.full(root)) &&
-		zk.CheckPath(root) == nil {
+	isReserved := slices.Contains([]string{proto.ZookeeperPath, proto.QuotaPath, proto.ConfigPath}, site.full(root))
+	if root == "/" || isReserved && zk.CheckPath(root) == nil { // a session cannot delete its chroot either
 		return nil, &zk.Error{Op: "delete", Path: root, Code: zk.ErrBadArguments}
 	}
 	permits := newPermits(site)
