@@ -11,7 +11,6 @@ import (
 
 	"paddock/internal/data/datadir"
 	"paddock/internal/sys/dirlock"
-	"paddock/internal/sys/vfs"
 )
 
 // claimDirs pins and locks the data directories. It must follow storage.Open,
@@ -48,7 +47,7 @@ func (s *Server) reclaimDirs() error {
 	if s.driver == nil {
 		return nil
 	}
-	err := datadir.RestoreMyID(s.dirGuard.Wrap(vfs.OS), s.cfg.DataDir, s.cfg.Ensemble.ServerID)
+	err := datadir.RestoreMyID(s.dirGuard.FS(), s.cfg.DataDir, s.cfg.Ensemble.ServerID)
 	if err != nil || s.members == nil {
 		return err
 	}

@@ -177,7 +177,7 @@ func (s *Server) start(opt Options) (err error) {
 	s.dirGuard = cmp.Or(opt.DirGuard, new(vfs.DirGuard))
 	s.onRealDisk = opt.FS == nil
 	if s.onRealDisk {
-		opt.FS = s.dirGuard.Wrap(vfs.OS)
+		opt.FS = s.dirGuard.FS()
 	}
 	opt.FS = vfs.WithoutDirSync(opt.FS, func(dir string, err error) {
 		log.Warn("the file system cannot sync a directory: if the power fails, a file that was created just before may be missing, with the writes in it", "dir", dir, "err", err)
@@ -264,7 +264,7 @@ func (s *Server) startSingle(opt Options) error {
 // will use zxids that the other members give to different transactions.
 func (s *Server) noteFormerMember() error {
 	if s.cfg.Ensemble.DesiredMembers != nil { // members that are still on the volume are stale
-		if err := datadir.ForgetMembers(s.dirGuard.Wrap(vfs.OS), s.cfg.DataDir); err != nil {
+		if err := datadir.ForgetMembers(s.dirGuard.FS(), s.cfg.DataDir); err != nil {
 			return err
 		}
 	}

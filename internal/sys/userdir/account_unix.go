@@ -51,10 +51,12 @@ func (a account) isIn(gid uint32) bool {
 	return slices.Contains(append(groups, known.Gid), strconv.Itoa(int(gid)))
 }
 
-// ownerAt returns who gets what is created at p. Its uid is 0 if that stays root's.
+// ownerAt returns who gets what is created at p. Its uid is 0 if that stays with this process's user.
 func (w Writer) ownerAt(p *place) account {
 	var like unix.Stat_t
 	switch {
+	case os.Geteuid() != 0: // only root can give a file away
+		return account{}
 	case w.Like != "" && unix.Stat(w.Like, &like) == nil && like.Uid != 0:
 		return accountOf(&like)
 	case p.dirStat.Uid == 0 && len(p.links) > 0:

@@ -22,10 +22,10 @@ const ForCopy = os.O_RDONLY | unix.O_NOCTTY
 
 // OpenFile is like os.OpenFile.
 func (w Writer) OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, err error) {
-	if os.Geteuid() != 0 || flag == os.O_RDONLY {
+	if w.isPlain() || flag == os.O_RDONLY {
 		return os.OpenFile(name, flag, perm)
 	}
-	err = at(name, flag&os.O_EXCL == 0, func(p *place) error {
+	err = w.at(name, flag&os.O_EXCL == 0, func(p *place) error {
 		if err := p.checkWrite(); err != nil {
 			return err
 		}
@@ -99,10 +99,10 @@ func (p *place) isOnlyNameOf(file *unix.Stat_t) bool {
 
 // Mkdir is like os.Mkdir.
 func (w Writer) Mkdir(name string, perm fs.FileMode) error {
-	if os.Geteuid() != 0 {
+	if w.isPlain() {
 		return os.Mkdir(name, perm)
 	}
-	return pathError("mkdir", name, at(name, false, func(p *place) error {
+	return pathError("mkdir", name, w.at(name, false, func(p *place) error {
 		if err := p.change(func() error { return unix.Mkdirat(p.dir, p.base, uint32(perm.Perm())) }); err != nil {
 			return err
 		}
@@ -165,11 +165,11 @@ func (p *place) change(call func() error) error {
 }
 
 // Rename is like os.Rename.
-func Rename(oldName, newName string) error {
-	if os.Geteuid() != 0 {
+func (w Writer) Rename(oldName, newName string) error {
+	if w.isPlain() {
 		return os.Rename(oldName, newName)
 	}
-	return between("rename", oldName, newName, func(from, to *place) error {
+	return w.between("rename", oldName, newName, func(from, to *place) error {
 		if to.is(unix.S_IFDIR) { // the system would replace an empty one
 			return unix.EEXIST
 		}
@@ -188,17 +188,17 @@ func Rename(oldName, newName string) error {
 }
 
 // Link is like os.Link.
-func Link(oldName, newName string) error {
-	if os.Geteuid() != 0 {
+func (w Writer) Link(oldName, newName string) error {
+	if w.isPlain() {
 		return os.Link(oldName, newName)
 	}
-	return between("link", oldName, newName, func(from, to *place) error {
+	return w.between("link", oldName, newName, func(from, to *place) error {
 		return unix.Linkat(from.dir, from.base, to.dir, to.base, 0)
 	})
 }
 
 // between makes a call that changes two names, of which the first must exist.
-func between(op, oldName, newName string, call func(from, to *place) error) error {
+func (w Writer) between(op, oldName, newName string, call func(from, to *place) error) error {
 	err := at(oldName, false, func(from *place) error {
 		if from.entry == nil {
 			return unix.ENOENT
@@ -206,7 +206,7 @@ func between(op, oldName, newName string, call func(from, to *place) error) erro
 		if err := from.checkChange(); err != nil {
 			return err
 		}
-		return at(newName, false, func(to *place) error {
+		return w.at(newName, false, func(to *place) error {
 			return to.change(func() error { return call(from, to) })
 		})
 	})
@@ -217,11 +217,11 @@ func between(op, oldName, newName string, call func(from, to *place) error) erro
 }
 
 // Remove is like os.Remove.
-func Remove(name string) error {
-	if os.Geteuid() != 0 {
+func (w Writer) Remove(name string) error {
+	if w.isPlain() {
 		return os.Remove(name)
 	}
-	return pathError("remove", name, at(name, false, (*place).remove))
+	return pathError("remove", name, w.at(name, false, (*place).remove))
 }
 
 func (p *place) remove() error {

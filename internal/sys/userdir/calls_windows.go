@@ -30,13 +30,13 @@ func (Writer) CheckUser() error { return nil }
 func Explain(err error) error { return err }
 
 // Rename is os.Rename.
-func Rename(oldName, newName string) error { return os.Rename(oldName, newName) }
+func (Writer) Rename(oldName, newName string) error { return os.Rename(oldName, newName) }
 
 // Link is os.Link.
-func Link(oldName, newName string) error { return os.Link(oldName, newName) }
+func (Writer) Link(oldName, newName string) error { return os.Link(oldName, newName) }
 
 // Remove is os.Remove.
-func Remove(name string) error { return os.Remove(name) }
+func (Writer) Remove(name string) error { return os.Remove(name) }
 
 // RemoveAll is os.RemoveAll.
 func RemoveAll(name string) error { return os.RemoveAll(name) }

@@ -5,7 +5,9 @@
 package userdir
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -16,8 +18,8 @@ import (
 // maxLinks is Linux's limit of the links in one name.
 const maxLinks = 40
 
-// A place is the last element of a name, in a directory that is open. The system follows no link on the way
-// there, so a user who swaps a directory for a link after a check does not change where root writes.
+// A place is the last element of a name, in a directory that is open. For root, the system follows no link
+// on the way there, so a user who swaps a directory for a link after a check does not change where root writes.
 type place struct {
 	dir     int
 	dirStat unix.Stat_t
@@ -38,7 +40,7 @@ func (l link) refusal() error {
 		"if the link is intended, use the target's path instead", l.path, l.target, l.user.uid, ErrUnsafe)
 }
 
-// at calls do with the place of name. With followLast, that place is no link.
+// at calls do with the place of name. With followLast, that place is no link, unless the system follows it.
 func at(name string, followLast bool, do func(*place) error) error {
 	if name == "" {
 		return unix.ENOENT
@@ -51,8 +53,25 @@ func at(name string, followLast bool, do func(*place) error) error {
 	return do(p)
 }
 
-// elements splits a name. The first element is "/" or ".".
+// at is like the function of that name, but asks w.Veto before it calls do.
+func (w Writer) at(name string, followLast bool, do func(*place) error) error {
+	return at(name, followLast, func(p *place) error {
+		if w.Veto != nil {
+			if err := w.Veto(); err != nil {
+				return err
+			}
+		}
+		return do(p)
+	})
+}
+
+// elements splits a name into the steps of a walk. Root starts at "/" or ".", and checks each step.
+// Other users enter the last directory at once.
 func elements(name string) []string {
+	if os.Geteuid() != 0 {
+		parent, base := filepath.Split(trimSlashes(name))
+		return []string{cmp.Or(parent, "."), base}
+	}
 	first := "."
 	if filepath.IsAbs(name) {
 		first = "/"
@@ -67,7 +86,7 @@ func (p *place) walk(rest []string, followLast bool) error {
 		}
 		rest = rest[1:]
 		isLast := len(rest) == 0
-		mustFollow := p.is(unix.S_IFLNK) && !p.inProc() && (followLast || !isLast)
+		mustFollow := p.is(unix.S_IFLNK) && !p.systemFollows() && (followLast || !isLast)
 		switch {
 		case mustFollow:
 			target, err := p.readLink()
@@ -125,8 +144,11 @@ var proc = sync.OnceValue(func() (stat unix.Stat_t) {
 // /dev/stdout to a pipe, and no user can make one.
 func (p *place) inProc() bool { return proc().Ino != 0 && p.dirStat.Dev == proc().Dev }
 
+// systemFollows reports whether a link at the place is left to the system.
+func (p *place) systemFollows() bool { return os.Geteuid() != 0 || p.inProc() }
+
 func (p *place) open(flag int, perm uint32) (fd int, err error) {
-	if !p.inProc() {
+	if !p.systemFollows() {
 		flag |= unix.O_NOFOLLOW
 	}
 	err = retry(func() (err error) {

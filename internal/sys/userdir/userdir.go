@@ -7,7 +7,7 @@
 // Root follows a link of that user only to a place where the user could write, or else the user could make
 // root overwrite any file. Both hold while the user changes the directory during a call.
 //
-// For other users than root, and on Windows, the functions are those of package os.
+// For other users than root, and on Windows, the functions behave like those of package os.
 package userdir
 
 import (
@@ -37,6 +37,9 @@ func TrustRootsLinks() { trustsRootsLinks.Store(true) }
 type Writer struct {
 	// Like is a file whose owner gets what is created, unless that is root or the file is missing.
 	Like string
+	// Veto, if not nil, can refuse each change. It runs once the file's directory is open, so a mount or a new link
+	// after that cannot redirect the change. Windows ignores it.
+	Veto func() error
 }
 
 // OpenFile is like os.OpenFile.
@@ -60,9 +63,18 @@ func Mkdir(name string, perm fs.FileMode) error { return Writer{}.Mkdir(name, pe
 // MkdirAll is like os.MkdirAll.
 func MkdirAll(name string, perm fs.FileMode) error { return Writer{}.MkdirAll(name, perm) }
 
+// Rename is like os.Rename.
+func Rename(oldName, newName string) error { return Writer{}.Rename(oldName, newName) }
+
+// Remove is like os.Remove.
+func Remove(name string) error { return Writer{}.Remove(name) }
+
+// isPlain reports whether package os does all that w needs.
+func (w Writer) isPlain() bool { return os.Geteuid() != 0 && w.Veto == nil }
+
 // MkdirAll is like os.MkdirAll.
 func (w Writer) MkdirAll(name string, perm fs.FileMode) error {
-	if os.Geteuid() != 0 {
+	if w.isPlain() {
 		return os.MkdirAll(name, perm)
 	}
 	if isDir(name) {

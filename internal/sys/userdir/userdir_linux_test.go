@@ -90,7 +90,7 @@ var calls = map[string]func(dir string) error{
 	"mkdir":      func(dir string) error { return MkdirAll(dir+"/a/b/", 0o700) },
 	"rename out": func(dir string) error { return Rename(dir+"/secret", "home/loot") },
 	"rename in":  func(dir string) error { return Rename("home/own", dir+"/secret") },
-	"link":       func(dir string) error { return Link(dir+"/secret", "home/loot") },
+	"link":       func(dir string) error { return Writer{}.Link(dir+"/secret", "home/loot") },
 	"remove":     func(dir string) error { return Remove(dir + "/secret") },
 	"remove all": func(dir string) error { return RemoveAll(dir + "/secret") },
 	"set time":   func(dir string) error { return SetTime(dir+"/secret", time.Unix(1, 0)) },
@@ -314,7 +314,7 @@ func TestErrorsAreThoseOfOS(t *testing.T) {
 			{WriteFile(name, nil, 0o600), os.WriteFile(name, nil, 0o600)},
 			{Mkdir(name, 0o700), os.Mkdir(name, 0o700)},
 			{Rename("home", name), os.Rename("home", name)},
-			{Link("etc/secret", name), os.Link("etc/secret", name)},
+			{Writer{}.Link("etc/secret", name), os.Link("etc/secret", name)},
 		} {
 			if fmt.Sprint(errs[0]) != fmt.Sprint(errs[1]) {
 				t.Errorf("got %v, want %v", errs[0], errs[1])

@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"paddock/internal/sys/userdir"
 )
 
 // ErrDirReplaced means that a path no longer leads to the directory that was pinned.
@@ -156,41 +158,31 @@ func (d *pinnedDir) is(current fs.FileInfo) bool {
 	return os.SameFile(pinned, current)
 }
 
-// Wrap returns f with a Check before each call that opens or modifies a file by name. Open files need
+// FS returns OS with a Check in each call that opens or modifies a file by name. Open files need
 // no check, since they stay in the original directory.
-func (g *DirGuard) Wrap(f FS) FS { return guardedFS{f, g} }
+//
+// The Check follows the lookup of the name. Otherwise a mount between the two would send the write to the
+// other disk, and renew the modification time by which the guard recognizes that disk.
+func (g *DirGuard) FS() FS { return guardedFS{osFS{userdir.Writer{Veto: g.Check}}, g} }
 
 type guardedFS struct {
 	FS
 	guard *DirGuard
 }
 
+// OpenFile also guards reads: a leader must not send another disk's logs.
 func (f guardedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	if err := f.guard.Check(); err != nil { // also for reads: a leader must not send another disk's logs
-		return nil, err
+	file, err := f.FS.OpenFile(name, flag, perm)
+	if flag != os.O_RDONLY {
+		return file, err
 	}
-	return f.FS.OpenFile(name, flag, perm)
-}
-
-func (f guardedFS) Rename(oldName, newName string) error {
-	if err := f.guard.Check(); err != nil {
-		return err
+	if replaced := f.guard.Check(); replaced != nil {
+		if err == nil {
+			file.Close()
+		}
+		return nil, replaced
 	}
-	return f.FS.Rename(oldName, newName)
-}
-
-func (f guardedFS) Link(oldName, newName string) error {
-	if err := f.guard.Check(); err != nil {
-		return err
-	}
-	return f.FS.Link(oldName, newName)
-}
-
-func (f guardedFS) Remove(name string) error {
-	if err := f.guard.Check(); err != nil {
-		return err
-	}
-	return f.FS.Remove(name)
+	return file, err
 }
 
 // MkdirAll does not recreate a pinned directory that was renamed. The open log has moved with it, and the

@@ -7,6 +7,9 @@ package vfs
 import (
 	"errors"
 	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -56,7 +59,7 @@ func TestDirGuard(t *testing.T) {
 				check(os.Remove("data"))
 				check(os.Symlink(target, "data"))
 
-				err := modify(guard.Wrap(OS))
+				err := modify(guard.FS())
 				if !errors.Is(err, want) || !errors.Is(reported, want) {
 					t.Errorf("returned %v and reported %v, want %v", err, reported, want)
 				}
@@ -65,6 +68,68 @@ func TestDirGuard(t *testing.T) {
 					t.Errorf("the other directory has changed: %v, %v", files, err)
 				}
 			})
+		}
+	}
+}
+
+// A write that landed in the older directory could empty a log there. It would also renew that directory's time,
+// and so hide the mount from the guard.
+func TestDirGuardDuringAMount(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for round := range 100 {
+		t.Chdir(t.TempDir())
+		for _, dir := range []string{"loaded", "other"} {
+			check(os.Mkdir(dir, 0o755))
+			check(os.WriteFile(dir+"/file", []byte(dir), 0o644))
+			check(os.Symlink(dir, "to-"+dir))
+		}
+		yesterday := time.Now().AddDate(0, 0, -1)
+		check(os.Chtimes("other", yesterday, yesterday))
+		check(os.Rename("to-loaded", "data"))
+		var guard DirGuard
+		check(guard.Pin(func(error) {}, "data"))
+		f := guard.FS()
+		var mounted atomic.Bool
+		var calls sync.WaitGroup
+		for _, call := range []func(){
+			func() { f.Link("data/file", "data/link") },
+			func() { f.Rename("data/file", "data/link") },
+			func() { f.Remove("data/file") },
+			func() { f.MkdirAll("data/dir", 0o755); f.Remove("data/dir") },
+			func() {
+				if file, err := Create(f, "data/file"); err == nil {
+					file.Close()
+				}
+			},
+			func() {
+				if text, _ := ReadFile(f, "data/file"); string(text) == "other" {
+					t.Errorf("round %d: read the other directory's file", round)
+				}
+			},
+		} {
+			calls.Go(func() {
+				for !mounted.Load() {
+					call()
+					runtime.Gosched()
+				}
+			})
+		}
+		time.Sleep(time.Millisecond)
+		mountErr := os.Rename("to-other", "data")
+		mounted.Store(true)
+		calls.Wait()
+		check(mountErr)
+
+		verdict := guard.Check()
+		guard.Close()
+		text, _ := os.ReadFile("other/file")
+		if !errors.Is(verdict, ErrDirReplaced) || string(text) != "other" {
+			t.Fatalf("round %d: the guard reports %v, and the other directory's file has %q", round, verdict, text)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (o osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 
 func (o osFS) MkdirAll(name string, perm fs.FileMode) error { return o.writer.MkdirAll(name, perm) }
 
-func (osFS) Link(oldName, newName string) error { return userdir.Link(oldName, newName) }
+func (o osFS) Link(oldName, newName string) error { return o.writer.Link(oldName, newName) }
 
 func (osFS) Stat(name string) (Info, error) {
 	st, err := os.Stat(name)

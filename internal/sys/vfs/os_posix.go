@@ -10,8 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
-
-	"paddock/internal/sys/userdir"
 )
 
 // ForSync is the least access with which an open file can be synced.
@@ -43,8 +41,8 @@ func (f osFile) Place() Place {
 
 func entryInfo(_ string, e fs.DirEntry) (fs.FileInfo, error) { return e.Info() }
 
-func (osFS) Rename(oldName, newName string) error { return userdir.Rename(oldName, newName) }
-func (osFS) Remove(name string) error             { return userdir.Remove(name) }
+func (o osFS) Rename(oldName, newName string) error { return o.writer.Rename(oldName, newName) }
+func (o osFS) Remove(name string) error             { return o.writer.Remove(name) }
 
 func (osFS) SyncDir(name string) error {
 	d, err := os.Open(name)
