@@ -40,7 +40,7 @@ func (l link) refusal() error {
 		"if the link is intended, use the target's path instead", l.path, l.target, l.user.uid, ErrUnsafe)
 }
 
-// at calls do with the place of name. With followLast, that place is no link, unless the system follows it.
+// at calls do with the place of name. With followLast, that place is a link only if systemFollows is true.
 func at(name string, followLast bool, do func(*place) error) error {
 	if name == "" {
 		return unix.ENOENT
@@ -65,8 +65,8 @@ func (w Writer) at(name string, followLast bool, do func(*place) error) error {
 	})
 }
 
-// elements splits a name into the steps of a walk. Root starts at "/" or ".", and checks each step.
-// Other users enter the last directory at once.
+// elements splits a name into the steps of a walk. For the user root, the first is "/" or ".", and each is checked.
+// Other users open the parent directory in one step.
 func elements(name string) []string {
 	if os.Geteuid() != 0 {
 		parent, base := filepath.Split(trimSlashes(name))

@@ -133,3 +133,40 @@ func TestDirGuardDuringAMount(t *testing.T) {
 		}
 	}
 }
+
+// Each directory is modified after the start, so only its files tell whether it is older.
+func TestDirGuardLooksAtTheFiles(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Chdir(t.TempDir())
+	wants := map[string]error{"probed": ErrDirReplaced, "marked": ErrDirReplaced, "updated": nil, "blank": nil}
+	for dir := range wants {
+		check(os.MkdirAll(dir+"/lost+found", 0o755))
+		check(os.WriteFile(dir+"/log.1", []byte("old"), 0o644))
+	}
+	time.Sleep(1100 * time.Millisecond) // the guard compares whole seconds, and no call can set a ctime
+	check(os.Mkdir("loaded", 0o755))
+	check(os.WriteFile("probed/probe", nil, 0o644))
+	check(os.Remove("probed/probe"))
+	check(os.WriteFile("marked/empty", nil, 0o644))
+	check(os.WriteFile("updated/log.2", []byte("new"), 0o644))
+	check(os.Chtimes("updated/log.2", time.Unix(1, 0), time.Unix(1, 0))) // as cp -a would
+	check(os.Remove("blank/log.1"))
+
+	for dir, want := range wants {
+		check(os.Symlink("loaded", "data"))
+		var guard DirGuard
+		check(guard.Pin(func(error) {}, "data"))
+		check(os.Remove("data"))
+		check(os.Symlink(dir, "data"))
+		if err := guard.Check(); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", dir, err, want)
+		}
+		guard.Close()
+		check(os.Remove("data"))
+	}
+}
