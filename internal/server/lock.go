@@ -24,6 +24,9 @@ func (s *Server) claimDirs() error {
 	return s.lockDirs(dirlock.Lock)
 }
 
+// CheckDirs returns an error, and stops the server, if a data directory was replaced by an older one.
+func (s *Server) CheckDirs() error { return s.dirGuard.Check() }
+
 // failOnceStarted stops the server. A failed snapshot or purge would not do that by itself.
 func (s *Server) failOnceStarted(err error) {
 	<-s.wired

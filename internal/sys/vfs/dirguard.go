@@ -73,8 +73,8 @@ func (g *DirGuard) Close() {
 	}
 }
 
-// Check returns ErrDirReplaced if a pinned directory was replaced by one that was last modified before Pin,
-// or whose files all were. The failure is permanent.
+// Check returns ErrDirReplaced if a pinned directory was replaced by one that was last modified
+// before Pin. The failure is permanent.
 func (g *DirGuard) Check() error {
 	if err := g.failure.Load(); err != nil {
 		return *err
@@ -146,33 +146,8 @@ func (d *pinnedDir) replacedByOlder() bool {
 	if err != nil { // a missing directory has no data to protect, and an I/O error proves nothing
 		return false
 	}
-	if d.is(current) {
-		return false
-	}
-	started := d.initial.ModTime().Unix() // whole seconds, because tar and some file systems drop the fraction
-	return current.ModTime().Unix() < started || allFilesChangedBefore(d.path, started)
-}
-
-// allFilesChangedBefore reports whether dir has files with data, and none has changed since a Unix time.
-// It recognizes an old disk on which a program has just created or removed an empty file, as paddock admin does
-// to prove its user. A copy cannot preserve the change time, so a live copy never qualifies.
-func allFilesChangedBefore(dir string, seconds int64) bool {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return false
-	}
-	hasData := false
-	for _, entry := range entries {
-		info, err := entry.Info()
-		if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
-			continue
-		}
-		if changed, known := changeTime(filepath.Join(dir, entry.Name())); !known || changed >= seconds {
-			return false
-		}
-		hasData = true
-	}
-	return hasData
+	// Compare whole seconds, because tar and some file systems drop the fraction.
+	return !d.is(current) && current.ModTime().Unix() < d.initial.ModTime().Unix()
 }
 
 func (d *pinnedDir) is(current fs.FileInfo) bool {
@@ -187,7 +162,7 @@ func (d *pinnedDir) is(current fs.FileInfo) bool {
 // no check, since they stay in the original directory.
 //
 // The Check runs after the file's directory is opened. Otherwise a mount just after the Check would send the write
-// to the other disk, and renew the times by which the guard recognizes that disk.
+// to the other disk, and renew the modification time by which the guard recognizes that disk.
 func (g *DirGuard) FS() FS { return guardedFS{osFS{userdir.Writer{Veto: g.Check}}, g} }
 
 type guardedFS struct {

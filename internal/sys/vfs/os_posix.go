@@ -10,8 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // ForSync is the least access with which an open file can be synced.
@@ -28,14 +26,6 @@ func (o osFS) openFile(name string, flag int, perm fs.FileMode) (*os.File, error
 func soleName(name string) bool {
 	st, err := os.Lstat(name)
 	return err == nil && st.Mode().IsRegular() && st.Sys().(*syscall.Stat_t).Nlink == 1
-}
-
-// changeTime returns the ctime of a file, in Unix seconds.
-func changeTime(name string) (seconds int64, known bool) {
-	var stat unix.Stat_t
-	err := unix.Lstat(name, &stat)
-	seconds, _ = stat.Ctim.Unix()
-	return seconds, err == nil
 }
 
 func (f osFile) Place() Place {

@@ -45,9 +45,6 @@ func (osFS) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) 
 	return os.NewFile(uintptr(h), name), nil
 }
 
-// changeTime is unknown, and no DirGuard needs it on Windows.
-func changeTime(string) (seconds int64, known bool) { return 0, false }
-
 // entryInfo asks the file itself, because a directory has the old size of a file that is open.
 func entryInfo(dir string, e fs.DirEntry) (fs.FileInfo, error) {
 	st, err := os.Lstat(filepath.Join(dir, e.Name()))
