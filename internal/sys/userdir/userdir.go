@@ -37,8 +37,8 @@ func TrustRootsLinks() { trustsRootsLinks.Store(true) }
 type Writer struct {
 	// Like is a file whose owner gets what is created, unless that is root or the file is missing.
 	Like string
-	// Veto, if not nil, can refuse each change. It runs once the file's directory is open, so a mount or a new link
-	// after that cannot redirect the change. Windows ignores it.
+	// Veto, if not nil, can refuse each change. It runs once the file's directory is open, so a later mount, or a
+	// switched link to that directory, cannot redirect the change. Windows ignores it.
 	Veto func() error
 }
 

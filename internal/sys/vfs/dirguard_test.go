@@ -119,7 +119,7 @@ func TestDirGuardDuringAMount(t *testing.T) {
 				}
 			})
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(time.Millisecond) // makes an overlap likely; the result must be the same without one
 		mountErr := os.Rename("to-other", "data")
 		mounted.Store(true)
 		calls.Wait()
