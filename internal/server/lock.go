@@ -24,8 +24,9 @@ func (s *Server) claimDirs() error {
 	return s.lockDirs(dirlock.Lock)
 }
 
-// CheckDirs returns an error, and stops the server, if a data directory was replaced by an older one.
-func (s *Server) CheckDirs() error { return s.dirGuard.Check() }
+// CheckDataDir returns an error, and stops the server, if the snapshots' directory was replaced by an older one.
+// It ignores a separate log directory, because operators need the admin server while that disk hangs.
+func (s *Server) CheckDataDir() error { return s.dirGuard.CheckDir(datadir.Files(s.cfg.DataDir)) }
 
 // failOnceStarted stops the server. A failed snapshot or purge would not do that by itself.
 func (s *Server) failOnceStarted(err error) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -75,11 +76,19 @@ func (g *DirGuard) Close() {
 
 // Check returns ErrDirReplaced if a pinned directory was replaced by one that was last modified
 // before Pin. The failure is permanent.
-func (g *DirGuard) Check() error {
+func (g *DirGuard) Check() error { return g.check(g.dirs) }
+
+// CheckDir is like Check for one of the pinned directories, so it does not wait for another's disk.
+func (g *DirGuard) CheckDir(path string) error {
+	isOther := func(dir *pinnedDir) bool { return dir.path != path }
+	return g.check(slices.DeleteFunc(slices.Clone(g.dirs), isOther))
+}
+
+func (g *DirGuard) check(dirs []*pinnedDir) error {
 	if err := g.failure.Load(); err != nil {
 		return *err
 	}
-	for _, dir := range g.dirs {
+	for _, dir := range dirs {
 		if !dir.replacedByOlder() {
 			continue
 		}

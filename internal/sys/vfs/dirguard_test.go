@@ -72,6 +72,26 @@ func TestDirGuard(t *testing.T) {
 	}
 }
 
+func TestCheckDirIgnoresOtherDirectories(t *testing.T) {
+	t.Chdir(t.TempDir())
+	old := time.Unix(1_000_000, 0)
+	var guard DirGuard
+	defer guard.Close()
+	err := errors.Join(
+		os.Mkdir("data", 0o755), os.Mkdir("log", 0o755), guard.Pin(func(error) {}, "data", "log"),
+		os.Rename("log", "hidden"), os.Mkdir("log", 0o755), os.Chtimes("log", old, old),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := guard.CheckDir("data"); err != nil {
+		t.Errorf("the unchanged directory: %v", err)
+	}
+	if err := guard.CheckDir("log"); !errors.Is(err, ErrDirReplaced) {
+		t.Errorf("the replaced directory: %v", err)
+	}
+}
+
 // A write that landed in the older directory could empty a log there. It would also renew that directory's time,
 // and so hide the mount from the guard.
 func TestDirGuardDuringAMount(t *testing.T) {

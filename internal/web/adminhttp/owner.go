@@ -32,7 +32,7 @@ func (s *Server) proofPlace(x exchange) error {
 	var fields admin.Object
 	if sock.IsLocal(httpport.Conn(x.req)) {
 		// A proof on a disk that was just mounted would renew the time by which the server recognizes that disk.
-		if err := s.zk.CheckDirs(); err != nil {
+		if err := s.zk.CheckDataDir(); err != nil {
 			return refusal{http.StatusServiceUnavailable, err.Error()}
 		}
 		fields = admin.Object{{Key: "data_dir", Value: s.owners.DataDir}, {Key: "started", Value: s.zk.Admin().Started()}}
