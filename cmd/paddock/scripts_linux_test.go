@@ -117,6 +117,31 @@ func TestScriptCleanupCausesNoRepair(t *testing.T) {
 	in.expect("zkServer.sh stop && test -e "+installedData+"version-2/.paddock.repaired", 0)
 }
 
+// A running server recognizes a disk that was mounted late by the time of its version-2.
+func TestToolsKeepTheTimesOfDataDirectories(t *testing.T) {
+	t.Parallel()
+	in := installWithFiles(t)
+	old := time.Unix(1_000_000, 0)
+	for _, tool := range []struct{ command, output string }{
+		{"zkCleanup.sh -n 3 --dry-run", "Would remove file: "},
+		{"zkCleanup.sh -n 3", "Removing file: "},
+		{"paddock doctor " + installedConf + "zoo.cfg; true", " warning"},
+	} {
+		dirs := []string{in.path(installedData + "version-2"), in.path(installedData + "log/version-2")}
+		for _, dir := range dirs {
+			must(t, os.Chtimes(dir, old, old))
+		}
+		in.expect(tool.command, 0, tool.output)
+		for _, dir := range dirs {
+			info, err := os.Stat(dir)
+			must(t, err)
+			if !info.ModTime().Equal(old) {
+				t.Errorf("%s changed the time of %s to %v", tool.command, dir, info.ModTime())
+			}
+		}
+	}
+}
+
 func TestScriptInitialize(t *testing.T) {
 	t.Parallel()
 	in := install(t)

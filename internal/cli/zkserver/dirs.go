@@ -173,7 +173,9 @@ func (in *Instance) Cleanup(keep int, dryRun bool) error {
 			}
 		}
 	}
-	store, err := storage.Open(storage.Options{FS: disk, DataDir: in.dataDir, LogDir: in.dataLogDir, SnapRetain: keep})
+	store, err := storage.Open(storage.Options{
+		FS: vfs.KeepingDirTimes(disk), DataDir: in.dataDir, LogDir: in.dataLogDir, SnapRetain: keep,
+	})
 	if err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ type server struct {
 // Examine runs the checks. It fails only if opt is invalid or ctx ends.
 func Examine(ctx context.Context, opt Options) (*Report, error) {
 	return examine(ctx, opt, machine{
-		vfs.OS, time.Now, opt.Dial, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
+		vfs.KeepingDirTimes(vfs.OS), time.Now, opt.Dial, net.DefaultResolver.LookupNetIP, net.DefaultResolver.LookupAddr,
 		net.InterfaceAddrs, memlimit.Available})
 }
 
