@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// KeepingDirTimes wraps f so that creating or removing a file leaves its directory's modification time as it was.
+// KeepingDirTimes wraps f so that OpenFile and Remove restore the modification time of the file's directory.
 // It is for tools that work beside a running server, whose [DirGuard] recognizes a late disk by that time.
 func KeepingDirTimes(f FS) FS { return dirTimeFS{f} }
 
@@ -32,14 +32,15 @@ func (f dirTimeFS) Remove(name string) error {
 // saveTime returns a function that restores the modification time of dir. It keeps dir open until then,
 // so that a mount or a changed link cannot give that time to another directory.
 func saveTime(dir string) (restore func()) {
-	root, err := os.OpenRoot(dir + "/.") // the suffix keeps a named pipe from blocking the call
+	root, err := os.OpenRoot(dir + "/.") // without the suffix, this would block if dir were a named pipe
 	if err != nil {
 		return func() {} // the caller's own access reports any error that matters
 	}
 	info, err := root.Stat(".")
 	return func() {
 		if err == nil {
-			_ = root.Chtimes(".", time.Time{}, info.ModTime()) // only root and the directory's owner may
+			// Only root and the directory's owner may set the time. The tool must work for other users too.
+			_ = root.Chtimes(".", time.Time{}, info.ModTime())
 		}
 		root.Close()
 	}
