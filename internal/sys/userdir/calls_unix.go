@@ -20,6 +20,9 @@ import (
 // a link in its place would give that user any secret of root's. The flag itself has no effect on a file.
 const ForCopy = os.O_RDONLY | unix.O_NOCTTY
 
+// isPlain reports whether package os does all that w needs.
+func (w Writer) isPlain() bool { return os.Geteuid() != 0 && w.Veto == nil }
+
 // OpenFile is like os.OpenFile.
 func (w Writer) OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, err error) {
 	if w.isPlain() || flag == os.O_RDONLY {

@@ -13,6 +13,9 @@ import (
 // ForCopy opens a file for reading.
 const ForCopy = os.O_RDONLY
 
+// isPlain reports true, because Windows has no root and ignores the Veto.
+func (Writer) isPlain() bool { return true }
+
 // OpenFile is os.OpenFile.
 func (Writer) OpenFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.OpenFile(name, flag, perm)

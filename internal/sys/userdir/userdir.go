@@ -69,9 +69,6 @@ func Rename(oldName, newName string) error { return Writer{}.Rename(oldName, new
 // Remove is like os.Remove.
 func Remove(name string) error { return Writer{}.Remove(name) }
 
-// isPlain reports whether package os does all that w needs.
-func (w Writer) isPlain() bool { return os.Geteuid() != 0 && w.Veto == nil }
-
 // MkdirAll is like os.MkdirAll.
 func (w Writer) MkdirAll(name string, perm fs.FileMode) error {
 	if w.isPlain() {

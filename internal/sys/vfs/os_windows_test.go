@@ -44,3 +44,14 @@ func TestRoomOnWindows(t *testing.T) {
 		t.Error("NoRoom does not know the system's errors")
 	}
 }
+
+func TestGuardedMkdirAllCreatesParents(t *testing.T) {
+	var guard DirGuard
+	dir := filepath.Join(t.TempDir(), "data", "version-2")
+	if err := guard.FS().MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := OS.Stat(dir); err != nil || !info.Dir {
+		t.Errorf("found %+v, %v", info, err)
+	}
+}
