@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"paddock/internal/sys/userdir"
 )
 
 // KeepingDirTimes wraps f so that OpenFile and Remove restore the modification time of the file's directory.
@@ -32,7 +34,7 @@ func (f dirTimeFS) Remove(name string) error {
 // saveTime returns a function that restores the modification time of dir. It keeps dir open until then,
 // so that a mount or a changed link cannot give that time to another directory.
 func saveTime(dir string) (restore func()) {
-	root, err := os.OpenRoot(dir + "/.") // without the suffix, this would block if dir were a named pipe
+	root, err := userdir.OpenRoot(dir + "/.") // without the suffix, this would block if dir were a named pipe
 	if err != nil {
 		return func() {} // the caller's own access reports any error that matters
 	}
