@@ -87,7 +87,7 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 		if got, _ := s.page("/busy", past.Moment{}); !slices.Equal(got, all[1990:]) {
 			t.Errorf("the first page has %v", got)
 		}
-		check("the first page", logged/3) // 14 to 26%, because logs end at random points
+		check("the first page", logged/4)
 		if got, _ := s.page("/busy", past.AtZxid(all[1000]).Before()); !slices.Equal(got, all[990:1000]) {
 			t.Errorf("an older page has %v", got)
 		}
