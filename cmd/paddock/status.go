@@ -34,7 +34,7 @@ the ID, product and version, if the server reveals them.
 
 With --ensemble, it finds all members, and checks that any one can be restarted.
 They must be ready, be of one ensemble, and agree on the voters, groups and weights.
-None may have a full disk, a failed repair or a refused quorum certificate.
+None may have a full or hung disk, a failed repair or a refused quorum certificate.
 Each paddock voter must reach the election and quorum ports of the other voters.
 That tests addresses and TLS, but not SASL, nor connections from members that run
 Apache or 0.13.0. Their quorum ports fail only if they time out, and a leader's

@@ -133,7 +133,7 @@ func (a *Admin) tlsMetrics() []Metric {
 func (a *Admin) diskMetrics() []Metric {
 	m := &a.meters().Disk
 	free := func(name, key, dir string) Metric {
-		bytes, err := a.src.FreeBytes(dir)
+		bytes, err := a.freeBytes(dir)
 		return gauge(name, bytes, "Linux only: free bytes on the disk of "+key).
 			alertIf("it is below 1 GiB plus two snapshots").onlyIf(err == nil)
 	}

@@ -4,6 +4,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -25,12 +26,8 @@ func (a *Admin) restartRisks() (list []string) {
 	if a.src.Repairs().Declined {
 		list = append(list, "a data file is missing and repair.enabled is false, so a restart can lose writes")
 	}
-	isFull := func(dir string) bool {
-		free, err := a.src.FreeBytes(datadir.Files(dir))
-		return err == nil && free < restartRoom
-	}
-	if isFull(a.src.Config.DataDir) || isFull(a.src.Config.DataLogDir) {
-		list = append(list, "the disk of dataDir or dataLogDir is full, so it cannot write after a restart")
+	if problem := a.diskProblem(); problem != "" {
+		list = append(list, "the disk of dataDir or dataLogDir "+problem+", so it cannot write after a restart")
 	}
 	if a.src.TLS().QuorumSelfTest == tlsconf.WillBeRefused {
 		list = append(list, "the other members will refuse its quorum certificate. "+
@@ -38,6 +35,20 @@ func (a *Admin) restartRisks() (list []string) {
 			"If a majority has bad certificates, restart all of them at once")
 	}
 	return list
+}
+
+// diskProblem says why a start could not write its files, or returns "".
+func (a *Admin) diskProblem() string {
+	for _, dir := range []string{a.src.Config.DataDir, a.src.Config.DataLogDir} {
+		free, err := a.freeBytes(datadir.Files(dir))
+		if errors.Is(err, errDiskHangs) {
+			return "does not respond"
+		}
+		if err == nil && free < restartRoom {
+			return "is full"
+		}
+	}
+	return ""
 }
 
 // linkTest is a response to link. Any client may send that word, so all share one test each second.

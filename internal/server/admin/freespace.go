@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admin
+
+import (
+	"errors"
+	"time"
+)
+
+// freeSpaceTimeout is shorter than the time for which paddock status and top wait for a response.
+const freeSpaceTimeout = time.Second
+
+var errDiskHangs = errors.New("the disk does not respond")
+
+// spaceQuery is one call of Source.FreeBytes.
+type spaceQuery struct {
+	deadline time.Time
+	done     chan struct{} // closed when free and err are set
+	free     int64
+	err      error
+}
+
+// freeBytes returns the free space on the disk of dir, or errDiskHangs. A call to a hung disk, such as a lost
+// NFS mount, cannot be canceled and blocks a thread, so concurrent requests share one call.
+func (a *Admin) freeBytes(dir string) (int64, error) {
+	fresh := &spaceQuery{deadline: time.Now().Add(freeSpaceTimeout), done: make(chan struct{})}
+	current, isRunning := a.spaceQueries.LoadOrStore(dir, fresh)
+	query := current.(*spaceQuery)
+	if !isRunning {
+		go func() {
+			query.free, query.err = a.src.FreeBytes(dir)
+			a.spaceQueries.Delete(dir)
+			close(query.done)
+		}()
+	}
+	select {
+	case <-query.done:
+		return query.free, query.err
+	case <-time.After(time.Until(query.deadline)):
+		return 0, errDiskHangs
+	}
+}
