@@ -28,28 +28,53 @@ import (
 // An agedSite is a server with many short logs, and a stranger who reads them.
 type agedSite struct {
 	*testing.T
+	server        *zktest.Server
 	ann, stranger *zk.Client
 	dir           string
 	read          atomic.Int64 // bytes of the files since the last call of reader
 }
 
-func newAgedSite(t *testing.T) *agedSite {
-	settings := map[string]string{"snapCount": "20", "autopurge.purgeInterval": "0", "clientlog.enable": "false"}
+func newAgedSite(t *testing.T) *agedSite { return newAgedSiteWith(t, "snapCount", "20") }
+
+// newAgedSiteWith takes the setting that ends a log.
+func newAgedSiteWith(t *testing.T, key, limit string) *agedSite {
+	settings := map[string]string{key: limit, "autopurge.purgeInterval": "0", "clientlog.enable": "false"}
 	server := zktest.Start(t, zktest.WithTempDir(), zktest.WithSettings(settings))
-	s := &agedSite{T: t, ann: server.Connect(), stranger: server.Connect(), dir: server.DataDir()}
+	s := &agedSite{T: t, server: server, ann: server.Connect(), stranger: server.Connect(), dir: server.DataDir()}
 	must(t, s.ann.AddAuth(t.Context(), "digest", []byte("ann:secret")))
 	return s
+}
+
+const smallValue, largeValue = 2000, 50_000
+
+// newEvenSite changes /busy n times, by 5000 bytes on average, and has the same logs in every run. A log ends at a
+// random size from half the limit to the limit: fifteen small values stay below that range, and a large one crosses it.
+func newEvenSite(t *testing.T, n int) (s *agedSite, zxids []proto.Zxid) {
+	s = newAgedSiteWith(t, "snapSizeLimitInKb", "64")
+	create(t, s.ann, "/busy", "")
+	for i := range n {
+		size := smallValue
+		if i%16 == 7 {
+			size = largeValue
+		}
+		zxids = append(zxids, s.setBytes("/busy", size))
+	}
+	return s, zxids
 }
 
 // set changes a znode n times, and returns the zxids.
 func (s *agedSite) set(path string, n int) (zxids []proto.Zxid) {
 	for range n {
-		_, err := s.ann.Set(s.Context(), path, make([]byte, 5000), zk.AnyVersion)
-		must(s.T, err)
-		zxids = append(zxids, s.ann.LastZxid())
-		synctest.Wait() // for a snapshot
+		zxids = append(zxids, s.setBytes(path, 5000))
 	}
 	return zxids
+}
+
+func (s *agedSite) setBytes(path string, size int) proto.Zxid {
+	_, err := s.ann.Set(s.Context(), path, make([]byte, size), zk.AnyVersion)
+	must(s.T, err)
+	synctest.Wait() // for a snapshot
+	return s.ann.LastZxid()
 }
 
 func (s *agedSite) reader() *visible.Reader {
@@ -75,9 +100,7 @@ func (s *agedSite) page(path string, until past.Moment) (zxids []proto.Zxid, old
 
 func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		s := newAgedSite(t)
-		create(t, s.ann, "/busy", "")
-		all := s.set("/busy", 2000)
+		s, all := newEvenSite(t, 2000)
 		const logged = 2000 * 5000
 		check := func(what string, most int64) {
 			if n := s.read.Load(); n > most {
@@ -93,7 +116,7 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 		}
 		check("an older page", logged/3) // each listing also validates the later snapshots
 		_, after, err := s.reader().Change(t.Context(), "/busy", all[100])
-		if err != nil || len(after.Data) != 5000 {
+		if err != nil || len(after.Data) != smallValue {
 			t.Fatalf("the row has %v, %v", after, err)
 		}
 		check("a row", logged/4)
@@ -105,14 +128,12 @@ func TestHistoryReadsOnlyTheLogsThatItNeeds(t *testing.T) {
 
 func TestPagesWidenByBytes(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
-		s := newAgedSite(t)
-		create(t, s.ann, "/busy", "")
+		s, all := newEvenSite(t, 1000)
 		create(t, s.ann, "/idle", "")
-		all := s.set("/busy", 1000)
-		for range 200 { // many logs with almost nothing, as after quiet restarts
-			_, err := s.ann.Set(t.Context(), "/idle", nil, zk.AnyVersion)
-			must(t, err)
-			synctest.Wait()
+		for range 16 { // many logs with almost nothing
+			s.server.Restart()
+			time.Sleep(2 * time.Second) // for the clients to reconnect
+			s.setBytes("/idle", 0)
 		}
 		got, _ := s.page("/busy", past.Moment{})
 		if n := s.read.Load(); !slices.Equal(got, all[990:]) || n > 1000*5000/2 {
