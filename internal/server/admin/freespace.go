@@ -14,7 +14,7 @@ var errDiskHangs = errors.New("the disk does not respond")
 
 // spaceQuery is one call of Source.FreeBytes.
 type spaceQuery struct {
-	deadline time.Time
+	deadline time.Time     // for all requests that share the call, so later ones do not wait again
 	done     chan struct{} // closed when free and err are set
 	free     int64
 	err      error
@@ -23,10 +23,10 @@ type spaceQuery struct {
 // freeBytes returns the free space on the disk of dir, or errDiskHangs. A call to a hung disk, such as a lost
 // NFS mount, cannot be canceled and blocks a thread, so concurrent requests share one call.
 func (a *Admin) freeBytes(dir string) (int64, error) {
-	fresh := &spaceQuery{deadline: time.Now().Add(freeSpaceTimeout), done: make(chan struct{})}
-	current, isRunning := a.spaceQueries.LoadOrStore(dir, fresh)
-	query := current.(*spaceQuery)
-	if !isRunning {
+	query := &spaceQuery{deadline: time.Now().Add(freeSpaceTimeout), done: make(chan struct{})}
+	if running, ok := a.spaceQueries.LoadOrStore(dir, query); ok {
+		query = running.(*spaceQuery)
+	} else {
 		go func() {
 			query.free, query.err = a.src.FreeBytes(dir)
 			a.spaceQueries.Delete(dir)

@@ -26,16 +26,22 @@ func (e *exam) checkVerdict() {
 		}
 		problem, advice, _ := strings.Cut(row.Reason, ". ")
 		isReported := func(f Finding) bool { return f.Server == s.name && f.Check == "server" }
+		reportsRisk := func() bool {
+			l, _ := client.Lineage(e.ctx, row.Addr)
+			return l.Unsafe
+		}
 		switch {
 		case slices.ContainsFunc(e.report.Findings, isReported):
 		case row.Unsafe:
 			check := "peers" // the warning is about its links, unless the server has one of its own
-			if l, _ := client.Lineage(e.ctx, row.Addr); l.Unsafe {
+			if reportsRisk() {
 				check = "server"
 			}
 			e.find(failure, check, s, "%s", row.Warning).advise(sentence(members.UnsafeAdvice))
 		case row.Warning != "" && s.diag == nil: // other checks read the same from diag
 			e.find(warning, "server", s, "%s", row.Warning).advise("For details, add diag to 4lw.commands.whitelist.")
+		case row.Warning != "" && s.diag.Repairs.Failures == 0 && reportsRisk(): // diag lacks it, as with a hung disk
+			e.find(warning, "server", s, "%s", row.Warning).advise("Fix that before you restart it.")
 		case row.State == words.Ready, e.leaderHasAllVoters() && !s.up: // a firewall hides it from this machine alone
 		case row.State == words.Unknown:
 			if !slices.ContainsFunc(e.servers, func(s *server) bool { return s.members() != nil }) { // see checkCoverage

@@ -3,7 +3,9 @@
 package doctor
 
 import (
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"paddock/internal/sys/vfs"
 	"paddock/internal/test/servertest"
@@ -29,4 +31,32 @@ func TestVerdictWithTheDefaultWhitelist(t *testing.T) {
 		e.Leader()
 		newClinic(t).finds(e.Addr(1), "warning server "+e.Addr(3)+": the member does not respond")
 	})
+}
+
+// hungDisk does not report its free space while hangs is set, until the test ends.
+type hungDisk struct {
+	vfs.FS
+	hangs atomic.Bool
+	ended <-chan struct{}
+}
+
+func (d *hungDisk) Free(dir string) (int64, error) {
+	if d.hangs.Load() {
+		<-d.ended
+	}
+	return d.FS.Free(dir)
+}
+
+func TestHungDiskOfAStandaloneServer(t *testing.T) {
+	for _, whitelist := range []string{"srvr", "*"} {
+		testnet.Bubble(t, func(t *testing.T) {
+			disk := &hungDisk{FS: vfs.NewMem(), ended: t.Context().Done()}
+			opt := servertest.Options{Settings: map[string]string{"4lw.commands.whitelist": whitelist}}
+			opt.Hooks.FS = disk
+			s := servertest.Start(t, opt)
+			synctest.Wait() // the purge at the start also asks for the free space
+			disk.hangs.Store(true)
+			newClinic(t).finds(s.Addr(), "warning server "+s.Addr()+": the disk .* does not respond")
+		})
+	}
 }
