@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// freeSpaceTimeout is shorter than the time for which paddock status and top wait for a response.
+// freeSpaceTimeout applies to each directory. Two of them fit in the default timeout of paddock status and top.
 const freeSpaceTimeout = time.Second
 
 var errDiskHangs = errors.New("the disk does not respond")

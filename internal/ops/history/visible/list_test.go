@@ -132,7 +132,7 @@ func TestPagesWidenByBytes(t *testing.T) {
 		create(t, s.ann, "/idle", "")
 		for range 16 { // many logs with almost nothing
 			s.server.Restart()
-			time.Sleep(2 * time.Second) // for the clients to reconnect
+			time.Sleep(2 * time.Second) // simulated time, for the clients to reconnect
 			s.setBytes("/idle", 0)
 		}
 		got, _ := s.page("/busy", past.Moment{})
