@@ -14,13 +14,16 @@ import (
 	"paddock/proto"
 )
 
+// unknownSize is the size of a directory whose disk hangs.
+const unknownSize = -1
+
 // dirSizes is the answer to dirs, in bytes.
 type dirSizes struct{ Data, Log int64 }
 
 func (a *Admin) directories() answer { return a.dirSizes() }
 
 func (a *Admin) dirSizes() dirSizes {
-	return dirSizes{sizeOf(filesDir(a.src.Config.DataDir)), sizeOf(filesDir(a.src.Config.DataLogDir))}
+	return dirSizes{a.sizeOf(a.src.Config.DataDir), a.sizeOf(a.src.Config.DataLogDir)}
 }
 
 func (d dirSizes) appendText(b []byte) []byte {
@@ -32,10 +35,13 @@ func (d dirSizes) fields() Object { return Object{{"datadir_size", d.Data}, {"lo
 // filesDir returns the absolute path of version-2 in dir.
 func filesDir(dir string) string { return vfs.Abs(datadir.Files(dir)) }
 
-// sizeOf sums the sizes of the files below dir, skipping those that it cannot stat. dir may be
+// sizeOf sums the sizes of the files below version-2 in dir, skipping those that it cannot stat. version-2 may be
 // a symbolic link.
-func sizeOf(dir string) (bytes int64) {
-	fs.WalkDir(os.DirFS(dir), ".", func(_ string, e fs.DirEntry, err error) error {
+func (a *Admin) sizeOf(dir string) (bytes int64) {
+	if a.diskHangs(dir) {
+		return unknownSize
+	}
+	fs.WalkDir(os.DirFS(filesDir(dir)), ".", func(_ string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return nil
 		}
@@ -48,6 +54,9 @@ func sizeOf(dir string) (bytes int64) {
 }
 
 func (a *Admin) lastSnapshot(url.Values) (Object, error) {
+	if a.diskHangs(a.src.Config.DataDir) {
+		return nil, errDiskHangs
+	}
 	zxid, path, err := a.src.LastSnapshot()
 	seconds := int64(-1)
 	if info, err := os.Stat(path); err == nil {

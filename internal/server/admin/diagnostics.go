@@ -21,7 +21,9 @@ func (a *Admin) diagnostics() answer {
 	d := diag.Diagnostics{MaxBuffer: a.src.Config.JuteMaxBuffer, Replaced: a.replaced(), History: a.src.Reach(), Repairs: a.src.Repairs()}
 	if h := a.health(); h.Membership != nil {
 		d.ID, d.Members = h.Sid, h.Membership.String()
-		d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
+		if !a.diskHangs(a.src.Config.DataDir) {
+			d.AcceptedEpoch, _ = a.src.AcceptedEpoch() // 0 stands for unknown
+		}
 		d.Outside, d.Remedy = h.LineageStatus.Outside, h.LineageStatus.Remedy
 		d.Unverified = h.LineageStatus.Unverified != ""
 		d.Rival = h.LineageStatus.Rival

@@ -5,6 +5,8 @@ package admin
 import (
 	"errors"
 	"time"
+
+	"paddock/internal/data/datadir"
 )
 
 // freeSpaceTimeout applies to each directory. Two of them fit in the default timeout of paddock status and top.
@@ -39,4 +41,11 @@ func (a *Admin) freeBytes(dir string) (int64, error) {
 	case <-time.After(time.Until(query.deadline)):
 		return 0, errDiskHangs
 	}
+}
+
+// diskHangs reports whether the disk of dataDir or dataLogDir does not respond. Commands ask before they read the
+// files in dir. The reading itself has no timeout, because a large directory may take long on a healthy disk.
+func (a *Admin) diskHangs(dir string) bool {
+	_, err := a.freeBytes(datadir.Files(dir))
+	return errors.Is(err, errDiskHangs)
 }

@@ -3,11 +3,15 @@
 package admin
 
 import (
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paddock/internal/server/ensemble"
+	"paddock/proto"
 )
 
 func TestWordsRespondWhileADiskHangs(t *testing.T) {
@@ -39,5 +43,50 @@ func TestWordsRespondWhileADiskHangs(t *testing.T) {
 		if got := string(a.FourLetter("lnge")); strings.Contains(got, "Warning") {
 			t.Errorf("after the disk has recovered, lnge returns %q", got)
 		}
+	})
+}
+
+func TestCommandsDoNotReadAHungDisk(t *testing.T) {
+	a := idle(t, map[string]string{"4lw.commands.whitelist": "*", "dataLogDir": t.TempDir()})
+	a.src.SlowFsyncs = func() int64 { return 0 }
+	a.src.AcceptedEpoch = func() (int64, error) {
+		t.Error("acceptedEpoch is read")
+		return 0, nil
+	}
+	a.src.LastSnapshot = func() (proto.Zxid, string, error) {
+		t.Error("the snapshots are read")
+		return 0, "", nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		a.src.FreeBytes = func(dir string) (int64, error) {
+			if strings.HasPrefix(dir, a.src.Config.DataDir) {
+				<-t.Context().Done()
+			}
+			return 1 << 30, nil
+		}
+		check := func(got []byte, parts ...string) {
+			t.Helper()
+			for _, part := range parts {
+				if !strings.Contains(string(got), part) {
+					t.Errorf("no %q in\n%s", part, got)
+				}
+			}
+		}
+		command := func(name string) []byte { return a.Command(name, nil, func(string) bool { return true }).JSON() }
+		check(a.FourLetter("dirs"), "datadir_size: -1\nlogdir_size: 0\n")
+		check(a.FourLetter("conf"), "dataDirSize=-1\n", "dataLogSize=0\n")
+		check(command("server_stats"), `"data_dir_size" : -1`, `"log_dir_size" : 0`)
+		check(command("last_snapshot"), `"error" : "the disk does not respond"`)
+
+		attributes := a.Attributes(nil)
+		has := func(name string) bool {
+			return slices.ContainsFunc(attributes, func(a Attribute) bool { return a.Name == name })
+		}
+		if has("DataDirSize") || !has("LogDirSize") {
+			t.Errorf("the JMX attributes are %v", attributes)
+		}
+
+		a.src.Ensemble = func() ensemble.Health { return ensemble.Health{Sid: 3, Membership: theFour(t)} }
+		check(a.FourLetter("diag"), `"server_id":3`)
 	})
 }

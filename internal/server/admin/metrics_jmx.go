@@ -61,8 +61,12 @@ func (a *Admin) Attributes(metrics []Metric) (all []Attribute) {
 	}
 	limits()
 	sizes := a.dirSizes()
-	add("DataDirSize", sizes.Data)
-	add("LogDirSize", sizes.Log)
+	if sizes.Data != unknownSize {
+		add("DataDirSize", sizes.Data)
+	}
+	if sizes.Log != unknownSize {
+		add("LogDirSize", sizes.Log)
+	}
 	add("JuteMaxBufferSize", int64(c.JuteMaxBuffer))
 	add("FsyncThresholdExceedCount", int64(a.src.SlowFsyncs()))
 	for _, m := range metrics {

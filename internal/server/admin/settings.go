@@ -63,14 +63,14 @@ func (a *Admin) settings() answer {
 	if port == 0 && a.src.TLS().Addr != nil {
 		port = -1 // the TLS port is the only one
 	}
-	data, logs := filesDir(c.DataDir), filesDir(c.DataLogDir)
+	sizes := a.dirSizes()
 	lines := []pair{
 		{"clientPort", port},
 		{"secureClientPort", a.src.TLS().port()},
-		{"dataDir", data},
-		{"dataDirSize", sizeOf(data)},
-		{"dataLogDir", logs},
-		{"dataLogSize", sizeOf(logs)},
+		{"dataDir", filesDir(c.DataDir)},
+		{"dataDirSize", sizes.Data},
+		{"dataLogDir", filesDir(c.DataLogDir)},
+		{"dataLogSize", sizes.Log},
 		{"tickTime", c.TickTime.Milliseconds()},
 		{"maxClientCnxns", c.MaxClientCnxns},
 		{"minSessionTimeout", c.MinSessionTimeout.Milliseconds()},
