@@ -28,6 +28,8 @@ func TestRepairedFiles(t *testing.T) {
 
 		s.BeforeFileChange()
 		must(t, os.Rename(s.DataDir, s.DataDir+".old"))
+		servertest.Await(t, "the first failed repair", func() bool { return s.Local().Repairs().Failures == 1 })
+		newClinic(t).finds(s.Addr(), "warning server .* cannot repair its data files")
 		time.Sleep(time.Minute)
 		newClinic(t).finds(s.Addr(), "warning logs .* failed to repair them")
 

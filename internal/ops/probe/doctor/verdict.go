@@ -40,7 +40,7 @@ func (e *exam) checkVerdict() {
 			e.find(failure, check, s, "%s", row.Warning).advise(sentence(members.UnsafeAdvice))
 		case row.Warning != "" && s.diag == nil: // other checks read the same from diag
 			e.find(warning, "server", s, "%s", row.Warning).advise("For details, add diag to 4lw.commands.whitelist.")
-		case row.Warning != "" && s.diag.Repairs.Failures == 0 && reportsRisk():
+		case row.Warning != "" && !keepsFailing(s.diag.Repairs) && reportsRisk():
 			// diag does not show a hung disk. checkRepairs reports a repair that keeps failing.
 			e.find(warning, "server", s, "%s", row.Warning).advise("Fix that before you restart it.")
 		case row.State == words.Ready, e.leaderHasAllVoters() && !s.up: // a firewall hides it from this machine alone
