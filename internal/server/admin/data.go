@@ -14,7 +14,7 @@ import (
 	"paddock/proto"
 )
 
-// unknownSize is the size of a directory whose disk hangs.
+// unknownSize is reported instead of a size if the directory's disk hangs.
 const unknownSize = -1
 
 // dirSizes is the answer to dirs, in bytes.
@@ -35,8 +35,8 @@ func (d dirSizes) fields() Object { return Object{{"datadir_size", d.Data}, {"lo
 // filesDir returns the absolute path of version-2 in dir.
 func filesDir(dir string) string { return vfs.Abs(datadir.Files(dir)) }
 
-// sizeOf sums the sizes of the files below version-2 in dir, skipping those that it cannot stat. version-2 may be
-// a symbolic link.
+// sizeOf returns the total size of the files below dir/version-2, which may be a symbolic link, or unknownSize.
+// It skips files that it cannot stat.
 func (a *Admin) sizeOf(dir string) (bytes int64) {
 	if a.diskHangs(dir) {
 		return unknownSize

@@ -9,7 +9,7 @@ import (
 	"paddock/internal/data/datadir"
 )
 
-// freeSpaceTimeout applies to each directory. Two of them fit in the default timeout of paddock status and top.
+// freeSpaceTimeout applies to each query. Two of them fit in the default timeout of paddock status and top.
 const freeSpaceTimeout = time.Second
 
 var errDiskHangs = errors.New("the disk does not respond")
@@ -43,8 +43,8 @@ func (a *Admin) freeBytes(dir string) (int64, error) {
 	}
 }
 
-// diskHangs reports whether the disk of dataDir or dataLogDir does not respond. Commands ask before they read the
-// files in dir. The reading itself has no timeout, because a large directory may take long on a healthy disk.
+// diskHangs reports whether the query of dir's free space times out. It is false on systems without that query.
+// Call it before reading dataDir or dataLogDir. Reads have no timeout, because a large directory is slow on any disk.
 func (a *Admin) diskHangs(dir string) bool {
 	_, err := a.freeBytes(datadir.Files(dir))
 	return errors.Is(err, errDiskHangs)

@@ -50,11 +50,11 @@ func TestCommandsDoNotReadAHungDisk(t *testing.T) {
 	a := idle(t, map[string]string{"4lw.commands.whitelist": "*", "dataLogDir": t.TempDir()})
 	a.src.SlowFsyncs = func() int64 { return 0 }
 	a.src.AcceptedEpoch = func() (int64, error) {
-		t.Error("acceptedEpoch is read")
+		t.Error("diag has read acceptedEpoch from the hung disk")
 		return 0, nil
 	}
 	a.src.LastSnapshot = func() (proto.Zxid, string, error) {
-		t.Error("the snapshots are read")
+		t.Error("last_snapshot has read the hung disk")
 		return 0, "", nil
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -145,13 +145,14 @@ func TestPagesWidenByBytes(t *testing.T) {
 func TestPagesWidenMoreThanOnce(t *testing.T) {
 	testnet.Bubble(t, func(t *testing.T) {
 		s, all := newEvenSite(t, 2000)
+		const logged = 2000 * 5000
 		create(t, s.ann, "/other", "")
-		for range 2 { // a log each, so the first start has no change of /busy
+		for range 2 { // each write fills a log, so the first range that List tries has no change to /busy
 			s.setBytes("/other", 100_000)
 		}
 		got, _ := s.page("/busy", past.Moment{})
-		if n := s.read.Load(); !slices.Equal(got, all[1990:]) || n > 2000*5000/2 {
-			t.Errorf("the page has %v, after %d bytes", got, n)
+		if n := s.read.Load(); !slices.Equal(got, all[1990:]) || n > logged/2 {
+			t.Errorf("the page has %v, after reading %d bytes", got, n)
 		}
 	})
 }

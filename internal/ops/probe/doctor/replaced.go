@@ -46,7 +46,7 @@ func keepsFailing(r storage.RepairStatus) bool { return r.Failures > 1 }
 
 func (e *exam) checkRepairs(s *server, r storage.RepairStatus) {
 	switch {
-	case keepsFailing(r) && !s.staysOut(): // such a member is usually being wiped
+	case keepsFailing(r) && !s.staysOut(): // a member that stays out is usually being wiped
 		e.find(warning, "logs", s, "its data files were deleted or replaced, and it has failed to repair them %d times", r.Failures).
 			advise(`Keep the server running, because a restart can lose writes. ` +
 				`Fix the error that its log shows after "cannot repair the data files". ` +

@@ -41,7 +41,7 @@ func (e *exam) checkVerdict() {
 		case row.Warning != "" && s.diag == nil: // other checks read the same from diag
 			e.find(warning, "server", s, "%s", row.Warning).advise("For details, add diag to 4lw.commands.whitelist.")
 		case row.Warning != "" && !keepsFailing(s.diag.Repairs) && reportsRisk():
-			// diag does not show a hung disk. checkRepairs reports a repair that keeps failing.
+			// No other check reports a hung disk or the first failed repair. checkRepairs reports later failures.
 			e.find(warning, "server", s, "%s", row.Warning).advise("Fix that before you restart it.")
 		case row.State == words.Ready, e.leaderHasAllVoters() && !s.up: // a firewall hides it from this machine alone
 		case row.State == words.Unknown:
