@@ -41,7 +41,7 @@ func (a *Admin) sizeOf(dir string) (bytes int64) {
 	if a.diskHangs(dir) {
 		return unknownSize
 	}
-	fs.WalkDir(os.DirFS(filesDir(dir)), ".", func(_ string, e fs.DirEntry, err error) error {
+	fs.WalkDir(os.DirFS(datadir.Files(dir)), ".", func(_ string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return nil
 		}

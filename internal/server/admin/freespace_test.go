@@ -3,6 +3,7 @@
 package admin
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -89,4 +90,20 @@ func TestCommandsDoNotReadAHungDisk(t *testing.T) {
 		a.src.Ensemble = func() ensemble.Health { return ensemble.Health{Sid: 3, Membership: theFour(t)} }
 		check(a.FourLetter("diag"), `"server_id":3`)
 	})
+}
+
+// The working directory may be on the hung disk too.
+func TestWorkingDirectoryIsReadOnce(t *testing.T) {
+	first := t.TempDir()
+	t.Chdir(first)
+	a := idle(t, map[string]string{"4lw.commands.whitelist": "*", "dataDir": "data"})
+	t.Chdir(t.TempDir())
+	for word, want := range map[string]string{
+		"conf": "dataDir=" + filepath.Join(first, "data", "version-2") + "\n",
+		"envi": "user.dir=" + first + "\n",
+	} {
+		if got := string(a.FourLetter(word)); !strings.Contains(got, want) {
+			t.Errorf("no %q in\n%s", want, got)
+		}
+	}
 }

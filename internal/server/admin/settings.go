@@ -67,9 +67,9 @@ func (a *Admin) settings() answer {
 	lines := []pair{
 		{"clientPort", port},
 		{"secureClientPort", a.src.TLS().port()},
-		{"dataDir", filesDir(c.DataDir)},
+		{"dataDir", a.dataFiles},
 		{"dataDirSize", sizes.Data},
-		{"dataLogDir", filesDir(c.DataLogDir)},
+		{"dataLogDir", a.logFiles},
 		{"dataLogSize", sizes.Log},
 		{"tickTime", c.TickTime.Milliseconds()},
 		{"maxClientCnxns", c.MaxClientCnxns},
@@ -111,7 +111,6 @@ func (a *Admin) environment() answer {
 	const none = "<NA>"
 	host, _ := os.Hostname()
 	exe, _ := os.Executable()
-	dir, _ := os.Getwd()
 	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease")
 	name, home := none, none
 	if u, err := user.Current(); err == nil {
@@ -133,7 +132,7 @@ func (a *Admin) environment() answer {
 		{"os.version", cmp.Or(strings.TrimSpace(string(kernel)), none)},
 		{"user.name", name},
 		{"user.home", home},
-		{"user.dir", cmp.Or(dir, none)},
+		{"user.dir", cmp.Or(a.workDir, none)},
 		{"os.memory.free", megabytes(mem.free)},
 		{"os.memory.max", megabytes(mem.max)},
 		{"os.memory.total", megabytes(mem.total)},
