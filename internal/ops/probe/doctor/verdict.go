@@ -30,6 +30,7 @@ func (e *exam) checkVerdict() {
 			l, _ := client.Lineage(e.ctx, row.Addr)
 			return l.Unsafe
 		}
+		onlyWarns := row.State == words.Ready && row.Warning != "" // being unready matters more than a warning
 		switch {
 		case slices.ContainsFunc(e.report.Findings, isReported):
 		case row.Unsafe:
@@ -38,11 +39,11 @@ func (e *exam) checkVerdict() {
 				check = "server"
 			}
 			e.find(failure, check, s, "%s", row.Warning).advise(sentence(members.UnsafeAdvice))
-		case row.Warning != "" && s.diag == nil: // other checks read the same from diag
-			e.find(warning, "server", s, "%s", row.Warning).advise("For details, add diag to 4lw.commands.whitelist.")
-		case row.Warning != "" && !keepsFailing(s.diag.Repairs) && reportsRisk():
+		case onlyWarns && (s.diag == nil || !keepsFailing(s.diag.Repairs)) && reportsRisk():
 			// No other check reports a hung disk or the first failed repair. checkRepairs reports later failures.
 			e.find(warning, "server", s, "%s", row.Warning).advise("Fix that before you restart it.")
+		case onlyWarns && s.diag == nil: // other checks read the same from diag
+			e.find(warning, "server", s, "%s", row.Warning).advise("For details, add diag to 4lw.commands.whitelist.")
 		case row.State == words.Ready, e.leaderHasAllVoters() && !s.up: // a firewall hides it from this machine alone
 		case row.State == words.Unknown:
 			if !slices.ContainsFunc(e.servers, func(s *server) bool { return s.members() != nil }) { // see checkCoverage
